@@ -7,7 +7,7 @@ import {
   type RevokedList,
   type RevokedSerial,
   revokedEntries,
-} from '#domain/pki/certificates/authority.ts';
+} from '#domain/pki/certificates/certificate-authority.ts';
 import { type TrustAnchor, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { CategoryProjection } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';

@@ -11,7 +11,7 @@ import {
   type GroupPath,
   withAncestorGroups,
 } from '#domain/users/nested-groups.ts';
-import { type UserList, type UserListEvent, userListDecider } from '#domain/users/people-list.ts';
+import { type UserList, type UserListEvent, userListDecider } from '#domain/users/user-list.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 

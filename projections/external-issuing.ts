@@ -21,10 +21,10 @@ import {
   type ExternalRevocation,
   externalRevocationDecider,
 } from '#domain/pki/certificates/external-revocation.ts';
-import { type UserEvent, userDecider } from '#domain/users/person.ts';
+import { type UserEvent, userDecider } from '#domain/users/user.ts';
 import { evolve } from './folds.ts';
-import type { UsersProjection } from './people.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import type { UsersProjection } from './users.ts';
 
 /** A certificate that an external issuer issued at our request. */
 export interface OrderedCertificate {

@@ -2,7 +2,7 @@
  * The gateway's state at one log position, for auditors: everything that affects mail, as JSON rows. It contains no
  * secrets or password hashes.
  */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { ReadModels } from './read-models.ts';
 import { SECTION_ROWS } from './section-rows.ts';
 import { SettingStreams } from './setting-streams.ts';

@@ -2,7 +2,7 @@
  * The sections of the gateway's state for certificates, keys and CAs. A `…Mark` field is a short digest that reveals a change.
  */
 
-import { revokedEntries } from '#domain/pki/certificates/authority.ts';
+import { revokedEntries } from '#domain/pki/certificates/certificate-authority.ts';
 import { issuerId } from '#domain/pki/certificates/external-issuers.ts';
 import type { PublicRoots } from '#domain/pki/certificates/public-roots.ts';
 import { hasSealedCopy } from '#domain/pki/keys/key-record.ts';

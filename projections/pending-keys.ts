@@ -3,7 +3,7 @@
  * certificates that conflict with one in use, which is never replaced silently.
  */
 import type { KnownCertificate } from './certificates.ts';
-import { memoiseByAddress } from './per-address.ts';
+import { memoiseByAddress } from './memoise-by-address.ts';
 import type { ReadModels } from './read-models.ts';
 
 export interface UndecidedKey {

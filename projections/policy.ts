@@ -4,8 +4,8 @@
  */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { RULE_SET_STREAM, type RuleSetEvent, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_STREAM, type RuleSetEvent, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 

@@ -14,7 +14,7 @@ import { CheckpointStampsProjection } from './checkpoint-stamps.ts';
 import { ClientCertificatesProjection } from './client-certificates.ts';
 import { CloudServersProjection } from './cloud-servers.ts';
 import { ContactProjection } from './contact.ts';
-import { DelegationsProjection } from './deputies.ts';
+import { DelegationsProjection } from './delegations.ts';
 import { DevicesProjection } from './devices.ts';
 import { DirectoryProjection } from './directory.ts';
 import { DkimProjection } from './dkim.ts';
@@ -23,6 +23,7 @@ import { ExternalIssuingProjection } from './external-issuing.ts';
 import { CategoryProjection } from './folds.ts';
 import { GatewaysProjection } from './gateways.ts';
 import { GoLiveProjection } from './go-live.ts';
+import { KeyAssignmentsProjection } from './key-assignments.ts';
 import { NoticesProjection } from './notices.ts';
 import { CustomRolesProjection, OperatorsProjection, RoleSplitProjection } from './operators.ts';
 import { OrganisationsProjection } from './organisations.ts';
@@ -30,9 +31,7 @@ import { OwnKeysProjection } from './own-keys.ts';
 import { PartnerKeysProjection } from './partner-keys.ts';
 import { PartnersProjection } from './partners.ts';
 import { PdfProjection } from './pdf.ts';
-import { UsersProjection } from './people.ts';
 import { PolicyProjection } from './policy.ts';
-import { KeyAssignmentsProjection } from './reach.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
 import {
@@ -49,6 +48,7 @@ import {
 import { createMemoryTextStore, type TextStore } from './text-store.ts';
 import { UpgradeProjection } from './upgrade.ts';
 import { UploadedKeysProjection } from './uploaded-keys.ts';
+import { UsersProjection } from './users.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */

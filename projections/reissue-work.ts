@@ -3,8 +3,8 @@
 import type { Instant } from '#domain/kernel/decider.ts';
 import type { ReissueScope } from '#domain/pki/certificates/reissue.ts';
 import type { KnownCertificate } from './certificates.ts';
-import type { EnrolledUser } from './people.ts';
 import type { ReadModels } from './read-models.ts';
+import type { EnrolledUser } from './users.ts';
 
 type Models = Pick<ReadModels, 'users' | 'certificates' | 'externalIssuing'>;
 /** When a certificate was issued. */

@@ -5,7 +5,7 @@
 
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
 import type { DomainKey } from '#domain/pki/discovery/discovered-domain.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { ALL_ORGANISATIONS } from '#domain/users/list-organisation.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import type { ReadModels } from './read-models.ts';

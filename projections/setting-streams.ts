@@ -18,7 +18,10 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
-import { QUARANTINE_DIGEST_STREAM, quarantineDigestDecider } from '#domain/mail/held-digest.ts';
+import {
+  QUARANTINE_DIGEST_STREAM,
+  quarantineDigestDecider,
+} from '#domain/mail/quarantine/quarantine-digest.ts';
 import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';

@@ -19,8 +19,8 @@ import {
 import type { KeyValueQuorum } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Signer } from '../signing.ts';
+import { AppendFairness } from './append-fairness.ts';
 import { Applier, type OnStored } from './applier.ts';
-import { AppendFairness } from './fair-turns.ts';
 import type { SegmentPorts } from './import-segments.ts';
 import { QuorumEvents } from './quorum-events.ts';
 import { QuorumTail } from './quorum-tail.ts';

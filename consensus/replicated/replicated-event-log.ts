@@ -23,13 +23,13 @@ import type { ScrubReport } from '../scrub.ts';
 import { verifySignature } from '../signing.ts';
 import { VaultSpace } from '../vault-space.ts';
 import { AckWriter } from './ack-writer.ts';
-import { StandbyAckGate, type StandbyOptions } from './pair-gate.ts';
 import { QuorumView } from './quorum-view.ts';
 import { openRepaired, type RepairPorts, repairLog } from './repair-log.ts';
 import { Replica } from './replica.ts';
 import { decodeNextEvent, levelReplicaStore } from './replica-store.ts';
 import { ReplicatedVault } from './replicated-vault.ts';
 import { SharedCheckpoints } from './shared-checkpoints.ts';
+import { StandbyAckGate, type StandbyOptions } from './standby-ack-gate.ts';
 import { REPLICATION_TIMING, type ReplicationTiming } from './timing.ts';
 import { VaultMirror } from './vault-mirror.ts';
 

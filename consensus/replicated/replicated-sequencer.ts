@@ -24,7 +24,7 @@ import {
 } from '../event-log.ts';
 import { QuorumError, type TxnResult } from '../key-value-quorum.ts';
 import type { Signer } from '../signing.ts';
-import type { AppendFairness } from './fair-turns.ts';
+import type { AppendFairness } from './append-fairness.ts';
 import { BlobWriter, buildGroupPuts } from './group-puts.ts';
 import { PendingAppends } from './pending-appends.ts';
 import { FETCH_EVENTS } from './quorum-events.ts';

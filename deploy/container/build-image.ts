@@ -15,7 +15,7 @@ import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
 import { resolveSource } from '../debian/source.ts';
 import { writeTreeFile } from '../debian/tree.ts';
 import { buildDebianLayer } from './debian-layer.ts';
-import { buildImageSbom, describeCustomEtcd } from './image-bill.ts';
+import { buildImageSbom, describeCustomEtcd } from './image-sbom.ts';
 import { writeArchive, writeLayout } from './oci-layout.ts';
 import { packTree, populateSealgateTree } from './sealgate-layer.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant, Timed } from '#domain/kernel/decider.ts';
-import type { NodeCas, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
+import type { NodeCas, RenewalCommand, RenewalEvent } from './ca-renewal.ts';
 import type { DepartureCommand, DepartureEvent } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import type { SwitchoverCommand } from './switchover.ts';

@@ -13,7 +13,7 @@ import {
   enterNewGeneration,
   evolveRenewal,
   type RenewalState,
-} from './authority-renewal.ts';
+} from './ca-renewal.ts';
 import type { ClusterCommand, ClusterEvent, MemberAddresses, MemberDetails } from './cluster-messages.ts';
 import {
   type Departure,

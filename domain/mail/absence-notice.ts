@@ -2,7 +2,7 @@
 import { extractHtmlText } from '#domain/formats/html/html-tokens.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { decodeTextPart, findOpeningTexts, isHtml } from './text-parts.ts';
+import { decodeTextPart, findOpeningTexts, isHtml } from './structure/text-parts.ts';
 
 /** Leaves room for two languages, a signature and a disclaimer. */
 const TEXT_CHARS_MAX = 3000;

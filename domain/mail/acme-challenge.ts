@@ -12,7 +12,7 @@ import {
 } from '#domain/formats/mime/header.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
-import { referenceFields } from './dsn.ts';
+import { referenceFields } from './notices/dsn.ts';
 
 const TOKEN_CHARACTERS_MIN = 22; // 128 bits.
 

@@ -2,7 +2,7 @@
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { getHeaderAddresses } from './author-claim.ts';
-import { canAutoReply } from './notice.ts';
+import { canAutoReply } from './notices/notice.ts';
 import type { ClassifiedMail } from './stages.ts';
 
 /** Notices contain passwords, so the address must be in the author's domain, or be the internal envelope sender. */

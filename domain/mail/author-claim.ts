@@ -5,8 +5,8 @@ import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/heade
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
 import { type AuthorClaim, wasForwarded } from './author.ts';
-import { hasCalendar } from './meeting-request.ts';
-import { isAutomatic } from './notice.ts';
+import { isAutomatic } from './notices/notice.ts';
+import { hasCalendar } from './structure/meeting-request.ts';
 
 const ADDRESSED_TO_MAX = 100; // Enough to find the internal user among them.
 

@@ -11,8 +11,8 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { extractAbsenceNotice } from './absence-notice.ts';
 import { getHeaderAddresses, isBounce } from './author-claim.ts';
-import { hasCalendar } from './meeting-request.ts';
-import { decodeTextPart, findOpeningTexts } from './text-parts.ts';
+import { hasCalendar } from './structure/meeting-request.ts';
+import { decodeTextPart, findOpeningTexts } from './structure/text-parts.ts';
 import { attachedHeader, parseMessageIds, readMessageIds, subjectTopicKey } from './thread-keys.ts';
 
 /** RFC 3464 §2.3.3, most important first. */

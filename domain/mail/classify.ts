@@ -13,7 +13,7 @@ import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
-import { conversationFacts, type Marks } from '#domain/policy/conversation-marks.ts';
+import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
 import type {
   ClientFacts,
   DelegateFacts,
@@ -23,14 +23,14 @@ import type {
   RecipientFacts,
   UserFacts,
 } from '#domain/policy/facts.ts';
+import { conversationFacts, type Marks } from '#domain/policy/planning/conversation-marks.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
-import { commandFacts } from '#domain/policy/subject-commands.ts';
 import { type Author, wasForwarded } from './author.ts';
 import { getHeaderAddresses, isBounce } from './author-claim.ts';
 import { extractMessageProperties, type MessageProperties, sensitivityLabels } from './properties.ts';
-import { detectProtection, isWhollyClearSigned } from './protection-kind.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
-import { detectWholeEncryption } from './whole-encryption.ts';
+import { detectProtection, isWhollyClearSigned } from './structure/protection-kind.ts';
+import { detectWholeEncryption } from './structure/whole-encryption.ts';
 
 /** The keys that an internal user's own mail client can decrypt with. */
 export interface ClientKeys {

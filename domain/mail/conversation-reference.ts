@@ -6,8 +6,8 @@
 import { hash } from 'node:crypto';
 import type { Header } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
-import { type HeaderEdit, replaceField } from './rewrite.ts';
+import { MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import { type HeaderEdit, replaceField } from './headers/rewrite.ts';
 import { messageIdKeys, readMessageIds } from './thread-keys.ts';
 
 const DIGEST_CHARS = 24;

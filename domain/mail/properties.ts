@@ -5,13 +5,13 @@ import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodeSubjectLeniently, findCommandCandidates } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { withContextWords } from '#domain/policy/commands/status-tag-words.ts';
 import type { AttachmentFacts, SensitivityLabel } from '#domain/policy/facts.ts';
-import { withContextWords } from '#domain/policy/status-tag-words.ts';
-import { collectAttachmentFacts } from './carried-files.ts';
-import { isMeetingRequest } from './meeting-request.ts';
-import { isAutomatic, isFromList } from './notice.ts';
-import { findProtections } from './protection-kind.ts';
+import { isAutomatic, isFromList } from './notices/notice.ts';
 import { estimateFileBytes, findSeparableFiles } from './separate-files.ts';
+import { collectAttachmentFacts } from './structure/carried-files.ts';
+import { isMeetingRequest } from './structure/meeting-request.ts';
+import { findProtections } from './structure/protection-kind.ts';
 import { isReplyOrForward } from './thread-keys.ts';
 
 const LABELS_MAX = 50; // Each organisation that handles a message adds one.

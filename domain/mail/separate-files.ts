@@ -4,14 +4,14 @@
  * Parts that belong to a signature, an HTML page or a meeting stay in place. All other octets are preserved.
  */
 import { listAttachments } from '#domain/formats/mime/attachment.ts';
+import { detachFiles } from '#domain/formats/mime/detach-files.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
-import { detachFiles } from '#domain/formats/mime/loose-files.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { contentFields, entityChunks, messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { type BodyNotice, withBodyNotice } from './body-notice.ts';
+import { type BodyNotice, withBodyNotice } from './status/body-notice.ts';
 
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 const UNPROTECTED_MULTIPART = /^multipart\/(?:mixed|alternative|related)$/;

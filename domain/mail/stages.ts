@@ -12,12 +12,12 @@ import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { ExternalSender } from './author.ts';
 import type { AutomaticMessage } from './automatic-message.ts';
-import type { Conversions } from './conversions.ts';
-import type { Verdict } from './verdict.ts';
+import type { Conversions } from './status/conversions.ts';
+import type { Verdict } from './structure/verdict.ts';
 
 export interface ReceivedMail {
   readonly header: SpoolHeader;

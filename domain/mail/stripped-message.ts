@@ -11,11 +11,11 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import type { Stripping } from '#domain/policy/automatic-messages.ts';
+import type { Stripping } from '#domain/policy/steps/automatic-messages.ts';
 import { getHeaderAddresses } from './author-claim.ts';
 import { type AutomaticMessage, DELIVERY_ACTIONS, type ReportedRecipient } from './automatic-message.ts';
-import { formatTypedAddress, statusField } from './dsn.ts';
-import { reportLanguages, reportTexts } from './report-texts.ts';
+import { formatTypedAddress, statusField } from './notices/dsn.ts';
+import { reportLanguages, reportTexts } from './notices/report-texts.ts';
 
 /** Encryption would leave these readable too. */
 const RETAINED_FIELDS: ReadonlySet<string> = new Set([

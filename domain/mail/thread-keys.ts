@@ -10,7 +10,7 @@ import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
-import { hasEncryptedTag } from './subject-tags.ts';
+import { hasEncryptedTag } from './status/subject-tags.ts';
 
 const REFERENCE_FIELDS = [
   'in-reply-to',

@@ -1,6 +1,6 @@
 /** Parses the contents of a cell: multiple values, distinguished names, and addresses in any notation. */
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
-import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/address-input.ts';
 
 const VALUE_CHARS_MAX = 200; // Enough for a department or group. Longer texts are descriptions, which rules do not use.
 

@@ -18,10 +18,10 @@ import {
   readInbox,
   serversInSync,
 } from '../support/gateway/built-in-webmail.ts';
+import { filledForm } from '../support/gateway/compose-form.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
-import { filledForm } from '../support/gateway/written-form.ts';
 import { tlsServerFiles } from '../support/tls-server-files.ts';
 
 const WITHIN_MS = 120_000;

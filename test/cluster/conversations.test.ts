@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { it } from 'node:test';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { conversationCatchUpAlerts } from '#node/admin/features/policy/rules/conversation-alerts.ts';
 import { behindFlagPath, searchFiles, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 import { killWithEtcd } from '../support/cluster/kill-gateway.ts';

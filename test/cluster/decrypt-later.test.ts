@@ -12,7 +12,7 @@ import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { DAY, makeCertificate } from '../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, makeCertificate } from '../support/node/formats/crypto/x509/build-certificate.ts';
 
 const WITHIN_MS = 120_000;
 const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];

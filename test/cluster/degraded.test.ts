@@ -14,7 +14,7 @@ import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
-import { assertReportsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './assert-condition.ts';
 
 const WITHIN_MS = 120_000;
 let cluster: ScratchCluster;

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { readDataVersion } from '#node/cluster/membership/etcd/data-version.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';

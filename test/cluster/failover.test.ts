@@ -14,7 +14,7 @@ import { after, before, it, type TestContext } from 'node:test';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {
   type HaPair,
   HOSTS,

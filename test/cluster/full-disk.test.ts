@@ -6,7 +6,7 @@ import { after, before, it } from 'node:test';
 import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { type SmallDisk, smallDisk } from '../support/fault/small-disk.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';

@@ -8,7 +8,7 @@ import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts'
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
-import { STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import { cli, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import { freePort } from '../support/free-port.ts';

@@ -10,7 +10,7 @@ import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
-import { keepProcessDown } from '../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../support/gateway/keep-process-down.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';

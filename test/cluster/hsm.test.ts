@@ -21,15 +21,15 @@ import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
 import { TokenKey, TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { keepProcessDown } from '../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../support/gateway/keep-process-down.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
-import { exportOwnCas } from '../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../support/gateway/own-cas.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 import { type SoftHsm, type SoftToken, softHsm } from '../support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '../support/program.ts';
-import { flowsUntil } from './flowing.ts';
+import { flowsUntil } from './background-traffic.ts';
 
 const WITHIN_MS = 180_000;
 const OURS = 'example.org';

@@ -15,7 +15,7 @@ import { freePort } from '../support/free-port.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
 import { type RunningHaproxy, runHaproxy } from '../support/haproxy.ts';
-import { RawSmtpClient } from '../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../support/node/mail/receive/raw-smtp-client.ts';
 import { type Postfix, postconfLines, postfix } from '../support/node/mail/send/real-servers.ts';
 
 const WITHIN_MS = 60_000;

@@ -14,7 +14,7 @@ import { publishRules, selectorsIn } from '../support/gateway/dkim-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { RawSmtpClient } from '../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../support/node/mail/receive/raw-smtp-client.ts';
 
 const WITHIN_MS = 30_000;
 const OURS = 'ours.example';

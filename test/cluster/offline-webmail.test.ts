@@ -12,13 +12,13 @@ import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-a
 import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { Wires } from '../support/cluster/wires.ts';
+import { filledForm } from '../support/gateway/compose-form.ts';
 import { decodeQuotedPrintable } from '../support/gateway/mail-catcher.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
 import { type WebmailServer, webmailServer } from '../support/gateway/webmail-server.ts';
 import { type Visitor, visitorAt } from '../support/gateway/webmail-stage.ts';
-import { filledForm } from '../support/gateway/written-form.ts';
 
 const WITHIN_MS = 90_000;
 const mia = 'mia@client.example';

@@ -7,7 +7,7 @@ import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 

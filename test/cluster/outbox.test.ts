@@ -12,7 +12,7 @@ import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';

@@ -13,7 +13,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { parse } from 'yaml';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { findOwners, untilTwoCopies } from '../support/cluster/two-copies.ts';

@@ -14,15 +14,15 @@ import { after, before, it } from 'node:test';
 import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { DAY, pem, root, userCertificate } from '../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, pem, root, userCertificate } from '../support/node/formats/crypto/x509/build-certificate.ts';
 import { shiftedClock } from '../support/shifted-clock.ts';
 
 const WITHIN_MS = 120_000;

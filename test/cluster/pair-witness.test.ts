@@ -17,8 +17,8 @@ import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { assertReportsCondition } from './assert-condition.ts';
 import { type Replacing, replacing } from './replacing.ts';
-import { assertReportsCondition } from './tells-condition.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';

@@ -12,7 +12,7 @@ import type { Page } from 'playwright-core';
 import { killAll } from '../support/cluster/kill-gateway.ts';
 import { ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { type TestBrowser, testBrowser } from '../support/e2e/browser.ts';
-import { accessible } from '../support/e2e/look.ts';
+import { accessible } from '../support/e2e/page-checks.ts';
 import { freePort } from '../support/free-port.ts';
 import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
 import { extractPdf, extractPdfPassword } from '../support/gateway/pdf-partner.ts';

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { assertReportsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './assert-condition.ts';
 
 let cluster: ScratchCluster;
 let first: Gateway;

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
+import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { acceptMessage } from '../support/cluster/waiting-messages.ts';
 import { Wires } from '../support/cluster/wires.ts';

@@ -8,14 +8,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type {
   MailFlow,
   MailPage,
   MessageTraceResult,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';

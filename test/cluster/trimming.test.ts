@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 

@@ -11,7 +11,7 @@ import type { DiscoveryState } from '#node/admin/features/pki/discovery/discover
 import { loadShippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { Wires } from '../support/cluster/wires.ts';
-import { type OpensslCa, opensslCa } from '../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../support/gateway/openssl-ca.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';

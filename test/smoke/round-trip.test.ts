@@ -13,7 +13,7 @@ import { CONTENT_RULE, DOCUMENT_MAIL } from '../support/gateway/document-mail.ts
 import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../support/gateway/own-cas.ts';
 import { extractPdf, extractPdfPassword } from '../support/gateway/pdf-partner.ts';
 import { pdfStage } from '../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../support/gateway/run-gateway.ts';

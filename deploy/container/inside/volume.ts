@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type KnownMember, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';

@@ -5,8 +5,8 @@
  */
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { isDemoRule } from '#domain/policy/demo-rules.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
 import { findLinkProblem } from './link-host.ts';
 import { analyzeRuleNeeds, type RuleNeeds, type Services } from './rule-needs.ts';
 

@@ -6,17 +6,17 @@ import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.
 import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import { isRedirected, type Pass } from '#domain/policy/actions.ts';
-import { chooseEncryption } from '#domain/policy/encryption.ts';
+import { compileNamedLists, type NamedLists } from '#domain/policy/conditions/named-lists.ts';
+import { partialMatch } from '#domain/policy/conditions/partial-match.ts';
+import { conjuncts } from '#domain/policy/conditions/rule-overlap.ts';
 import type { Direction, MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
-import { chooseFiles } from '#domain/policy/large-files.ts';
-import { compileNamedLists, type NamedLists } from '#domain/policy/named-lists.ts';
-import { partialMatch } from '#domain/policy/partial-match.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
-import { isEnforced, type Rule } from '#domain/policy/rule.ts';
-import { actionsNamed, endsMessage } from '#domain/policy/rule-actions.ts';
-import { conjuncts } from '#domain/policy/rule-overlap.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
+import { actionsNamed, endsMessage } from '#domain/policy/rules/rule-actions.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
+import { chooseEncryption } from '#domain/policy/steps/encryption.ts';
+import { chooseFiles } from '#domain/policy/steps/large-files.ts';
 
 export interface Services {
   readonly webmailServers: number;

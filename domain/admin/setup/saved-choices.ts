@@ -1,5 +1,5 @@
 /** Compares the setup wizard's answers about the rules, which are stored in one of two forms. */
-import type { RuleChoices } from '#domain/policy/rule-set-choices.ts';
+import type { RuleChoices } from '#domain/policy/templates/rule-set-choices.ts';
 
 interface RulesAnswer {
   readonly encryption?: RuleChoices | null | undefined;

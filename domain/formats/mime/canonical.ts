@@ -17,12 +17,12 @@ import {
   lineEndsToCrlf,
   type TransportFindings,
 } from './findings.ts';
+import { normaliseField } from './normalise-field.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from './quoted-printable.ts';
 import { contentFields, isContentField } from './split-header.ts';
 import { guessTextCharset } from './stray-text.ts';
 import { asciiBytes, latin1Text, sizeOf } from './text.ts';
-import { normaliseField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
 
 interface PreparedBody {

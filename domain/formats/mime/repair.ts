@@ -10,6 +10,7 @@
 import { Buffer } from 'node:buffer';
 import { inspectForTransport, isSevenBit } from './findings.ts';
 import { HeaderField, structuredField } from './header.ts';
+import { normaliseField } from './normalise-field.ts';
 import { joinOctets, type Octets, sliceOctets, toOctets } from './octets.ts';
 import { formatParameterised } from './parameters.ts';
 import { contentFields, isContentField } from './split-header.ts';
@@ -22,10 +23,9 @@ import {
   textEntity,
 } from './stray-text.ts';
 import { asBuffer, asciiBytes, concatChunks } from './text.ts';
-import { normaliseField } from './tidy-field.ts';
 import { decodedBody } from './transfer.ts';
 import type { MimeEntity } from './tree.ts';
-import { endOfScriptFields } from './unended-header.ts';
+import { endOfScriptFields } from './unterminated-header.ts';
 
 /**
  * Returns the repaired message, which must be parsed again, or null if it needs no repair. `newBoundary` must return a

@@ -9,9 +9,9 @@ import { Buffer } from 'node:buffer';
 import { prepareForSigning } from './canonical.ts';
 import { inspectForTransport, type TransportFindings } from './findings.ts';
 import { structuredField } from './header.ts';
+import { normaliseField } from './normalise-field.ts';
 import type { Octets } from './octets.ts';
 import { contentFields, entityChunks, isContentField } from './split-header.ts';
-import { normaliseField } from './tidy-field.ts';
 import { type MimeEntity, parseMime } from './tree.ts';
 
 export interface SevenBitForm {

@@ -1,9 +1,9 @@
 /** Splits a header in two: the fields that describe the content move with it into a protected part, and the rest stay outside. */
 import { Buffer } from 'node:buffer';
 import { type HeaderField, structuredField } from './header.ts';
+import { normaliseField, terminatedField } from './normalise-field.ts';
 import { formatParameterised } from './parameters.ts';
 import { asciiBytes } from './text.ts';
-import { normaliseField, terminatedField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
 
 /** RFC 2045 §9: all fields that describe content begin with `Content-`. */

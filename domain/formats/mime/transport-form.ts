@@ -7,10 +7,10 @@
 import { isFile } from './attachment.ts';
 import { encodeBase64 } from './base64.ts';
 import { endsWithCrlf, inspectForTransport, lineEndsToCrlf, type TransportFindings } from './findings.ts';
+import { terminatedField } from './normalise-field.ts';
 import type { Octets } from './octets.ts';
 import { contentFields, isContentField, messageFields } from './split-header.ts';
 import { asciiBytes, latin1Text } from './text.ts';
-import { terminatedField } from './tidy-field.ts';
 import { type MimeEntity, walkEntities } from './tree.ts';
 
 interface TransportForm {

@@ -15,7 +15,7 @@ import { BOUNDARY_OCTETS_MAX, type Delimiter, DelimiterReader } from './delimite
 import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from './header.ts';
 import type { Octets } from './octets.ts';
 import { type Parameterised, parseParameterised } from './parameters.ts';
-import { endOfFields } from './unended-header.ts';
+import { endOfFields } from './unterminated-header.ts';
 
 /** Enough for triple wrapping (four levels) plus a chain of twenty forwarded messages with two levels each. */
 export const DEPTH_MAX = 50;

@@ -5,7 +5,7 @@
  * form would never match, so its rule would never apply.
  */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/address-input.ts';
 import { isRegExp, regExpProblem } from './regexp-pattern.ts';
 
 /** Splits `/one/, /two/`. No address contains a slash, a comma and another slash in sequence. */

@@ -3,7 +3,7 @@
 import { findCommandCandidates, textsInBraces } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { SMS_WORD } from '#domain/policy/subject-commands.ts';
+import { SMS_WORD } from '#domain/policy/commands/subject-commands.ts';
 import { countryCodeOf, parsePhoneNumber } from './phone-number.ts';
 import { allowsCountry, type NumberRules } from './sms-settings.ts';
 

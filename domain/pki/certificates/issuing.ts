@@ -7,7 +7,7 @@
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-import { type CaPurpose, ROOT_CA_ID } from './authority.ts';
+import { type CaPurpose, ROOT_CA_ID } from './certificate-authority.ts';
 
 export const ISSUING_STREAM = 'issuing-authorities';
 

@@ -2,12 +2,12 @@
 
 import { z } from 'zod';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
-import { coverageGaps, describeGap } from '#domain/policy/coverage.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { isDemoRule } from '#domain/policy/demo-rules.ts';
-import { referencedRoutes } from '#domain/policy/route.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { coverageGaps, describeGap } from '#domain/policy/rules/coverage.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { referencedRoutes } from '#domain/policy/steps/route.ts';
+import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import type { ConnectionRulesChangeResult } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';

@@ -14,7 +14,7 @@ import { RedactionCheck, type RedactionProblem } from '#consensus/redaction-chec
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/signing.ts';
 import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
-import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from './stamp-check.ts';
+import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from './time-stamp-verifier.ts';
 
 const LINE_BYTES_MAX = 16 * 1024 * 1024; // A 1 MiB payload grows at most sixfold in JSON.
 const ED25519_BYTES = 32;

@@ -10,7 +10,7 @@ import { basename, join } from 'node:path';
 import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { type Manifest, signerFingerprint } from '#node/admin/backup/format/manifest.ts';
-import { markRestored } from '#node/cluster/shadow/restored-spool.ts';
+import { markRestored } from '#node/cluster/shadow/owner/restored-spool.ts';
 import { isLocked, takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';

@@ -107,7 +107,7 @@ import {
 import type { Retention } from '#node/admin/features/system/retention/retention.ts';
 import { createServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { addressAlerts } from '#node/admin/features/system/service-address/address-alerts.ts';
-import type { AddressMonitor } from '#node/admin/features/system/service-address/address-keeper.ts';
+import type { AddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { serviceAddressService } from '#node/admin/features/system/service-address/address-service.ts';
 import { createSettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { createClusterSettings } from '#node/admin/features/system/settings/cluster-settings.ts';
@@ -129,7 +129,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { clusterClient } from '#node/cluster/administration/client.ts';
-import type { createPeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import type { ArchiveCalls } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';

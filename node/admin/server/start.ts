@@ -20,14 +20,14 @@ import { createLocalRecords, createRecordReader } from '#node/admin/features/pol
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
-import { createAddressMonitor } from '#node/admin/features/system/service-address/address-keeper.ts';
+import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { createLocalErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
-import { createPeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { quarantineClient, systemQueueClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';

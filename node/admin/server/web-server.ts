@@ -36,10 +36,10 @@ import { type Publications, servePublications } from '#node/partners/key-server/
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { createDrillResponder, type DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
-import { listenOnUnixSocket } from '#node/platform/ipc/own-socket.ts';
+import { listenOnUnixSocket } from '#node/platform/ipc/unix-listener.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';

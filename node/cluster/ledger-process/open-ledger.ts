@@ -13,7 +13,7 @@ import {
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { FormClusterPorts } from '#node/cluster/membership/member/form-cluster.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';

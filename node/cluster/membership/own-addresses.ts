@@ -1,7 +1,7 @@
 /** The addresses at which other machines reach this gateway, from its settings (docs/reference/configuration.md, `cluster`). */
 import type { MemberAddresses } from '#domain/cluster/cluster-messages.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 /** The host names that a member's certificates must contain. */

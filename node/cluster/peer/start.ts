@@ -13,9 +13,9 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
+import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
+import { fetchUncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
-import { fetchUncopied } from '#node/cluster/shadow/uncopied.ts';
 import { startTracePusher } from '#node/cluster/trace-replication/push-traces.ts';
 import { traceCopiesRoute } from '#node/cluster/trace-replication/trace-copies.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
@@ -27,7 +27,7 @@ import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluste
 import { replicateConversations } from './conversation-replication.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { generationRoutes, joinRoute } from './membership-routes.ts';
-import type { OthersPort } from './others-client.ts';
+import type { OthersPort } from './peer-proxy-client.ts';
 import { createGatewayProbes } from './probes.ts';
 import { queueQueryRoute, requestQueueQuery, requestTrace, traceRoute } from './web-routes.ts';
 

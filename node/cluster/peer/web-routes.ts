@@ -10,7 +10,7 @@ import { type ClosableRoute, jsonReply, readJsonRequestBody } from '#node/cluste
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
-import { type OthersPort, PEER_QUERY_TIMEOUT_MS } from './others-client.ts';
+import { type OthersPort, PEER_QUERY_TIMEOUT_MS } from './peer-proxy-client.ts';
 
 const REQUEST_BYTES_MAX = 16 * 1024;
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.

@@ -7,9 +7,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readHandover } from './drain.ts';
-import { listLocalMessages } from './local-messages.ts';
-import { readOwnState, writeOwnState } from './own-state.ts';
+import { readHandover } from './owner/drain.ts';
+import { listLocalMessages } from './owner/local-messages.ts';
+import { readOwnState, writeOwnState } from './owner/own-state.ts';
 
 /** Returns the number of undelivered messages in the folder. */
 export async function prepareHandBack(layout: Layout, formerNode: string): Promise<number> {

@@ -7,7 +7,7 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { rankHolders } from '#node/cluster/shadow/holder-choice.ts';
+import { rankHolders } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';

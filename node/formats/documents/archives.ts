@@ -2,7 +2,7 @@
 import { gunzipSync, type ZlibOptions } from 'node:zlib';
 import { sniffMediaType } from './file-type.ts';
 import { decodePlainText } from './plain-text.ts';
-import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 import { IGNORED_ENTRY, listZipEntries } from './zip-archive.ts';
 
 export async function readZip(bytes: Buffer, context: ReaderContext): Promise<void> {

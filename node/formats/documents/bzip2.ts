@@ -1,5 +1,5 @@
 /** Reads a bzip2 file, which may consist of several streams. Its checksums are not verified. */
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const STREAM_MAGIC = 0x42_5a_68;
 const BLOCK_MAGIC = 0x31_41_59_26_53_59;

@@ -4,7 +4,7 @@ import { readExcelBinary } from './excel-binary.ts';
 import { readOutlookItem } from './outlook-item.ts';
 import { readPackagedFile } from './packaged-file.ts';
 import { readPowerPointBinary } from './powerpoint-binary.ts';
-import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 import { readWordBinary } from './word-binary.ts';
 
 const GENERIC_TYPE = 'application/x-ole-storage';

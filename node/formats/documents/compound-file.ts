@@ -1,5 +1,5 @@
 /** Opens a compound file ([MS-CFB]), the container of Office 97–2003 documents, Outlook messages and embedded objects. */
-import { UnreadableError } from './reading.ts';
+import { UnreadableError } from './reader-context.ts';
 
 export interface Storage {
   readonly streams: ReadonlyMap<string, () => Buffer>;

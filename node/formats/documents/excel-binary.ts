@@ -1,7 +1,7 @@
 /** Reads an Excel 97–2003 workbook ([MS-XLS]). */
 import { readOleStream, type Storage } from './compound-file.ts';
 import { reportPictures } from './office-art.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 import { createCellWriter, formatCellNumber } from './workbook-text.ts';
 
 const [FORMULA, END, HEADER, FOOTER, FILE_PASS, CONTINUE] = [0x06, 0x0a, 0x14, 0x15, 0x2f, 0x3c];

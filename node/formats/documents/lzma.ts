@@ -1,6 +1,6 @@
 /** Decompresses LZMA and LZMA2, the methods of 7z and xz files. Damaged data throws. */
 import type { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 /** A probability has 11 bits, and starts at one half. */
 const createProbabilities = (count: number): Uint16Array => new Uint16Array(count).fill(1024);

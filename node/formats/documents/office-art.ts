@@ -1,5 +1,5 @@
 /** Finds the pictures in a stream of an Office 97–2003 document. */
-import type { ReaderContext } from './reading.ts';
+import type { ReaderContext } from './reader-context.ts';
 
 /** [MS-ODRAW] §2.2.24–31: the first bytes of the record of a JPEG, PNG, DIB, EMF, WMF or TIFF picture. */
 const PICTURE_RECORD =

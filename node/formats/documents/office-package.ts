@@ -4,7 +4,7 @@
  */
 import { readZip } from './archives.ts';
 import { createOfficeMarkupHandler } from './office-markup.ts';
-import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 import { createWorkbookReader } from './workbook-text.ts';
 import { parseXml } from './xml-parser.ts';
 import { listZipEntries, type ZipEntry } from './zip-archive.ts';

@@ -4,7 +4,7 @@ import { readRtfBody } from '#domain/formats/tnef/rtf-body.ts';
 import { readOleStream, type Storage } from './compound-file.ts';
 import { writeHtmlText } from './html-text.ts';
 import { decodePlainText } from './plain-text.ts';
-import type { ReaderContext } from './reading.ts';
+import type { ReaderContext } from './reader-context.ts';
 
 const PROPERTY = /^__substg1\.0_([\da-f]{4})([\da-f]{4})/;
 const [BODY, RTF, HTML, CONTENT, CONTENT_ID] = ['1000', '1009', '1013', '3701', '3712'];

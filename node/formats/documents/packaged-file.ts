@@ -1,6 +1,6 @@
 /** Reads a file that was dragged into an Office document, which Windows wraps in a "Package" object. */
 import { decodePlainText } from './plain-text.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 /** The layout: 2 bytes, the name and the path ended by zeros, 4 bytes, a temporary path and the content with their lengths. */
 export async function readPackagedFile(data: Buffer, context: ReaderContext): Promise<void> {

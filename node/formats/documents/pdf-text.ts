@@ -1,7 +1,7 @@
 /** Reads a PDF with PDF.js: pages, form fields, annotations, bookmarks and attached files. Nothing is drawn or executed. */
 import type { PDFDocumentProxy, PDFPageProxy, TextItem } from 'unpdf/pdfjs';
 import { Lock } from '#domain/kernel/lock.ts';
-import { type ReaderContext, SCAN_CHARACTERS, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, SCAN_CHARACTERS, tryRead, UnreadableError } from './reader-context.ts';
 
 /** PDF.js skips what it cannot decode, and says so only in these warnings. */
 const LOST_TEXT_WARNING =

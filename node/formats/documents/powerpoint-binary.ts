@@ -3,7 +3,7 @@ import { constants, inflateSync, type ZlibOptions } from 'node:zlib';
 import { decompressWithinLimit } from './archives.ts';
 import { readOleStream, type Storage } from './compound-file.ts';
 import { reportPictures } from './office-art.ts';
-import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 
 const [MASTER, WIDE_TEXT, NARROW_TEXT, STRING, OBJECT, TAG_DATA] = [
   0x03f8, 0x0fa0, 0x0fa8, 0x0fba, 0x1011, 0x138b,

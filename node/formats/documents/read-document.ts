@@ -21,7 +21,7 @@ import {
   SCAN_CHARACTERS,
   toUnreadableCause,
   UnreadableError,
-} from './reading.ts';
+} from './reader-context.ts';
 import { readRtf } from './rtf-text.ts';
 import { readSevenZip } from './seven-zip.ts';
 import { readXml } from './xml-text.ts';

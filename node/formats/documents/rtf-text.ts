@@ -1,7 +1,7 @@
 /** Reads an RTF document, with its headers, footnotes, comments, text boxes and embedded objects. */
 import { RtfReader } from '#domain/formats/tnef/rtf-reader.ts';
 import { readPackagedFile } from './packaged-file.ts';
-import { type ReaderContext, tryRead } from './reading.ts';
+import { type ReaderContext, tryRead } from './reader-context.ts';
 
 export async function readRtf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const objects: Buffer[] = [];

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
 import { decompressLzma, decompressLzma2 } from './lzma.ts';
-import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 
 const START_HEADER_BYTES = 32;
 const ITEMS_MAX = 20_000;

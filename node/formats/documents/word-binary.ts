@@ -2,7 +2,7 @@
 import { decodeCodePage, WESTERN_CODE_PAGE } from '#domain/formats/tnef/code-page.ts';
 import { readOleStream, type Storage } from './compound-file.ts';
 import { reportPictures } from './office-art.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const WORD_97 = 0xc0;
 const [IS_ENCRYPTED, USES_TABLE_1, IS_COMPRESSED] = [0x01_00, 0x02_00, 0x40_00_00_00];

@@ -1,5 +1,5 @@
 /** Writes the sheets of an Excel workbook (.xlsx) as lines of cells. */
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 import { createCellTextCollector, normalizeCellNumber, parseColumnIndex } from './sheet-cells.ts';
 import { parseXml } from './xml-parser.ts';
 

@@ -1,7 +1,7 @@
 /** Parses XML as a stream of elements. Entities that the document declares are neither expanded nor fetched. */
 import { Parser } from 'htmlparser2';
 import { detectTextEncoding } from './plain-text.ts';
-import { UnreadableError } from './reading.ts';
+import { UnreadableError } from './reader-context.ts';
 
 /** The parser's cost per element grows with the depth. */
 const DEPTH_MAX = 1_000;

@@ -2,7 +2,7 @@
 import { sniffMediaType } from './file-type.ts';
 import { createOfficeMarkupHandler } from './office-markup.ts';
 import { decodePlainText, isMisdecoded } from './plain-text.ts';
-import type { ReaderContext } from './reading.ts';
+import type { ReaderContext } from './reader-context.ts';
 import { createXmlParser, localName, type XmlHandler } from './xml-parser.ts';
 
 /** Flat OpenDocument, and the XML formats of Word and Excel. */

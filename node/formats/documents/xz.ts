@@ -1,7 +1,7 @@
 /** Reads an xz file whose only filter is LZMA2, which is the default. Its checksums are not verified. */
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
 import { decompressLzma2 } from './lzma.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const MAGIC = '\xfd7zXZ\0';
 /** The checksum of the index, and the stream footer. */

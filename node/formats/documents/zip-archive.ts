@@ -5,7 +5,7 @@ import { crc32, inflateRaw } from 'node:zlib';
 import { type Entry, fromBufferPromise, getFileNameLowLevel, type ZipFile } from 'yauzl';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import { findArchiveOffset } from './file-type.ts';
-import { type ReaderContext, UnreadableError } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const [STORED, DEFLATED] = [0, 8];
 const ENTRIES_MAX = 20_000;

@@ -3,7 +3,7 @@
  * archives that cannot be unpacked. Call it only in the confined process.
  */
 import { asBuffer } from '#domain/formats/mime/text.ts';
-import { cmsKindFromPrefix } from '#domain/mail/protection-kind.ts';
+import { cmsKindFromPrefix } from '#domain/mail/structure/protection-kind.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { findArchiveOffset, isArchive, isMarkup } from '#node/formats/documents/file-type.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';

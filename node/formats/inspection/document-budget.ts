@@ -1,5 +1,5 @@
 /** Sends the documents of one message to the confined process, within the limits that they share. */
-import type { DocumentLimits } from '#node/formats/documents/reading.ts';
+import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 import { DOCUMENT_MS_MAX, MESSAGE_MS_MAX, WAIT_MS_MAX } from './limits.ts';
 import type { DocumentPort, DocumentRequest, DocumentResult, DocumentTask } from './port.ts';
 

@@ -1,5 +1,5 @@
 /** The limits of content inspection. docs/guides/content-rules.md lists them. */
-import type { DocumentLimits } from '#node/formats/documents/reading.ts';
+import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 
 const MB = 1024 * 1024;
 

@@ -24,9 +24,9 @@ import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import { toMeeting } from '#domain/formats/tnef/meeting.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
 import { createTnefBudget, readTnef, type TnefBudget } from '#domain/formats/tnef/read-tnef.ts';
-import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/carried-files.ts';
-import { signedCmsContent } from '#domain/mail/cms-structure.ts';
-import { cmsKindFromPrefix } from '#domain/mail/protection-kind.ts';
+import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/structure/carried-files.ts';
+import { signedCmsContent } from '#domain/mail/structure/cms-structure.ts';
+import { cmsKindFromPrefix } from '#domain/mail/structure/protection-kind.ts';
 import type { Place, UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { isMarkup, sniffMediaType } from '#node/formats/documents/file-type.ts';
@@ -38,7 +38,7 @@ import {
   isPlausibleCharset,
   readDeclaredCharset,
 } from '#node/formats/documents/plain-text.ts';
-import type { DocumentLimits } from '#node/formats/documents/reading.ts';
+import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 import {
   extractCalendarContent,
   extractEncodedFiles,

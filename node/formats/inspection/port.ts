@@ -2,7 +2,7 @@
 import type { FoundValues } from '#domain/policy/content/content-matcher.ts';
 import type { ContentCounts, ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
-import type { DocumentLimits } from '#node/formats/documents/reading.ts';
+import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 
 /** A query, with the hashes of the values already found in the message. They are not counted again. */
 export interface ContentSearch {

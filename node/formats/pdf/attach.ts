@@ -11,7 +11,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { formatSize } from '#domain/partners/notices/date-format.ts';
 import { deduplicateNames, sanitizeAttachmentName } from '#domain/partners/pdf/attachment-name.ts';
-import type { MessageContent } from '#domain/partners/pdf/mail-content.ts';
+import type { MessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { MailBody } from './mail-body.ts';
 import type { PdfRequest } from './port.ts';

@@ -2,7 +2,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDateField } from '#domain/partners/notices/date-format.ts';
-import type { MessageContent } from '#domain/partners/pdf/mail-content.ts';
+import type { MessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
 /** Its attachments are listed in the outer message's heading. */

@@ -7,7 +7,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { parseTextLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
-import { findPartByCid, type MessageContent, readPartText } from '#domain/partners/pdf/mail-content.ts';
+import { findPartByCid, type MessageContent, readPartText } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { allSides, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';

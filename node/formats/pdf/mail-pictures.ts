@@ -5,7 +5,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
-import { findPartByCid } from '#domain/partners/pdf/mail-content.ts';
+import { findPartByCid } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfImage } from './image/image.ts';
 import { readImage } from './image/read-image.ts';

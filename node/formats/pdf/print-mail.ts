@@ -15,7 +15,7 @@ import {
   findPartByCid,
   type MessageContent,
   readPartText,
-} from '#domain/partners/pdf/mail-content.ts';
+} from '#domain/partners/pdf/message-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PrintPages, PrintPicture, PrintResult } from '#node/formats/render/port.ts';
 import { forwardedRows } from './forwarded-rows.ts';

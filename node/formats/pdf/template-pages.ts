@@ -1,6 +1,6 @@
 /** Lays out our own parts of the PDF: the template's cover and last page, the message heading and the page footers. */
 import { Buffer } from 'node:buffer';
-import type { MessageHeading } from '#domain/partners/pdf/mail-content.ts';
+import type { MessageHeading } from '#domain/partners/pdf/message-content.ts';
 import { isStandardCover, type PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import { fillText, type PdfTemplate, type TextValues } from '#domain/partners/pdf/template.ts';
 import {

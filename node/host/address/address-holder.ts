@@ -8,7 +8,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { respondsToHttp } from '#node/platform/ipc/is-listening.ts';
 import type { Log } from '#node/platform/runtime/log.ts';

@@ -3,7 +3,7 @@
  * a directive.
  */
 import { isIPv4 } from 'node:net';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import {
   isInSubnet,
   isSameHost,

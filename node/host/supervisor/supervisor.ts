@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

@@ -5,10 +5,10 @@
  * Idempotent. It runs at every start, in whichever process comes first, so the next start completes an interrupted run.
  */
 
-import { defaultRuleSetForFormat } from '#domain/policy/default-rule-set.ts';
-import { DEMO_RULES_FORMAT, withDemoRules } from '#domain/policy/demo-rules.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { defaultRuleSetForFormat } from '#domain/policy/templates/default-rule-set.ts';
+import { DEMO_RULES_FORMAT, withDemoRules } from '#domain/policy/templates/demo-rules.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -13,7 +13,7 @@ import type { PrivateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
+import { issueRoot } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { computeSignatureValue, toSigningKeyObject } from '#node/pki/keys/process/openpgp-key-object.ts';

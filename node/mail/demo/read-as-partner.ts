@@ -19,7 +19,7 @@ import {
   type SignatureProblem,
   type Technology,
   type Verdict,
-} from '#domain/mail/verdict.ts';
+} from '#domain/mail/structure/verdict.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';

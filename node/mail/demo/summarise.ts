@@ -5,9 +5,9 @@ import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { isLanguage } from '#domain/kernel/language.ts';
-import { detectProtection } from '#domain/mail/protection-kind.ts';
+import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { readPartText } from '#domain/partners/pdf/mail-content.ts';
+import { readPartText } from '#domain/partners/pdf/message-content.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 
 export interface MessageSummary {

@@ -2,7 +2,7 @@
  * Checks SPF, DKIM, DMARC and ARC on an unmodified incoming message (RFC 7208, 6376, 7489, 8617), using mailauth.
  *
  * Never rejects: a DNS failure yields `temperror` and processing continues. These results do not identify the author,
- * so only personal signatures are shown to the recipient (domain/mail/verdict.ts).
+ * so only personal signatures are shown to the recipient (domain/mail/structure/verdict.ts).
  */
 import { Readable } from 'node:stream';
 import type { AuthenticateResult, DNSResolver } from 'mailauth';

@@ -2,7 +2,7 @@
 
 import { isListenerChecked, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
 import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
-import { findBrowserOrigin } from '#domain/mail/verdict.ts';
+import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';

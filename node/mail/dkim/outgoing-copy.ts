@@ -12,17 +12,17 @@ import { isAscii } from 'node:buffer';
 import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
+import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { findForgedResults } from './foreign-results.ts';
+import { buildArcFields } from './arc-seal.ts';
+import { findForgedResults } from './forged-results.ts';
 import { type MailParts, splitMessage, withFields } from './mail-parts.ts';
-import { buildArcFields } from './seal-mail.ts';
 import { selectSignedFields, unsignedField, withSignature } from './signed-fields.ts';
 import {
   type MailSigning,

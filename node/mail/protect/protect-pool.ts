@@ -1,7 +1,7 @@
 /** The jobs of worker.ts, and a pool whose result type depends on the kind of job. */
 
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { KeyUpdateJob } from './pipeline/contracts/discovered-keys.ts';
 import type { SpooledJob } from './pipeline/contracts/ports.ts';

@@ -1,7 +1,7 @@
 /** What all sessions of the receiving process share. */
 
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
-import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import { ruleOnlyRecipientMatcher } from '#domain/policy/rule-only-recipients.ts';
+import { ruleOnlyRecipientMatcher } from '#domain/policy/analysis/rule-only-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { watchPublishedFile } from '#node/platform/files/published-file.ts';

@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

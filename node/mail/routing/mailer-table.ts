@@ -8,9 +8,9 @@
 import { domainToASCII } from 'node:url';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import type { SmtpTlsOptions, TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { parseNextHop } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
-import { parseNextHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import { Readable } from 'node:stream';
-import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { HANDSHAKE_FAILED } from '#node/mail/smtp-client/session-error.ts';

@@ -3,7 +3,7 @@
  * keys, and can call only one other process's socket.
  */
 import { dirname, join } from 'node:path';
-import { BOOT_ID_FILE } from '#node/cluster/shadow/fence-file.ts';
+import { BOOT_ID_FILE } from '#node/cluster/shadow/protocol/fence-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

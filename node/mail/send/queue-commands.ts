@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {
   FLUSH_REQUEST_SUFFIX,

@@ -7,7 +7,7 @@
  * The fence holds back messages that another cluster member may have taken over.
  */
 
-import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { Router } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';

@@ -3,14 +3,14 @@
  *
  * It holds only the queue key and serves no calls. It watches the queue folder for new messages, and receives commands
  * as files. In a cluster it reports progress to `peer`, and starts deliveries only while the fence is open
- * (node/cluster/shadow/delivery-fence.ts).
+ * (node/cluster/shadow/clients/delivery-fence.ts).
  */
 
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createDeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { createProgressClient } from '#node/cluster/shadow/progress-client.ts';
-import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
+import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
+import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
 import { createRetryPolicyLookup, createRouter, ownListener } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -18,7 +18,7 @@ import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
-import type { UnixListener } from '#node/platform/ipc/own-socket.ts';
+import type { UnixListener } from '#node/platform/ipc/unix-listener.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';

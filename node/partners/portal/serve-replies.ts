@@ -1,7 +1,7 @@
 /** The routes for a signed-in recipient: reply, earlier replies, password change and sign-out. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { replySubject } from '#domain/mail/reply-subject.ts';
+import { replySubject } from '#domain/mail/headers/reply-subject.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';

@@ -10,14 +10,14 @@
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   type CaDetails,
   type CaPurpose,
   caDecider,
   caStream,
   ROOT_CA_ID,
-} from '#domain/pki/certificates/authority.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+} from '#domain/pki/certificates/certificate-authority.ts';
 import {
   ISSUING_STREAM,
   type IssuingCas,
@@ -30,7 +30,7 @@ import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { type CaName, issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-authority.ts';
+import { type CaName, issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   appendWithRetry,
@@ -49,7 +49,7 @@ import {
   type OwnCa,
   readCa,
   readIssuingCas,
-} from './own-authority.ts';
+} from './own-ca.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.

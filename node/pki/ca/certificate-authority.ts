@@ -6,20 +6,20 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
+import type { CaPurpose } from '#domain/pki/certificates/certificate-authority.ts';
 import type { CaRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type CommandMeta, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuingCa, ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type EnrolRequest, type EnrolResult, enrolUser } from './enrol-person.ts';
-import { findIssuingCa, type OwnCa } from './own-authority.ts';
-import { requestForUser, type UserCsrResult } from './person-csr.ts';
+import { type EnrolRequest, type EnrolResult, enrolUser } from './enrol-user.ts';
+import { findIssuingCa, type OwnCa } from './own-ca.ts';
 import { ensureCrls } from './publish-crl.ts';
 import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
 import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
 import { type InstallResult, installCa, requestCa } from './subordinate-ca.ts';
+import { requestForUser, type UserCsrResult } from './user-csr.ts';
 
 export interface CertificateAuthority {
   /**

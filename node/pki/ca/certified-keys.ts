@@ -5,7 +5,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { type CertifiedKey, listSmimeKeys, type SmimeKeys } from '#domain/users/person.ts';
+import { type CertifiedKey, listSmimeKeys, type SmimeKeys } from '#domain/users/user.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';

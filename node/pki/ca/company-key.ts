@@ -27,7 +27,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { generateOpenPgpKey } from './generate-key.ts';
-import { readCa } from './own-authority.ts';
+import { readCa } from './own-ca.ts';
 
 const OWNER = { kind: 'authority', id: 'openpgp' } as const;
 const SUBJECT = `authority/${OWNER.id}`;

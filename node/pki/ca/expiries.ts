@@ -13,7 +13,7 @@ import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-fil
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import { memoiseByAddress } from '#projections/per-address.ts';
+import { memoiseByAddress } from '#projections/memoise-by-address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** An item in use that expires. */

@@ -25,7 +25,7 @@ import {
   lastIssuedCertificate,
   requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
-import { type UserRefusal, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserRefusal, userDecider, userStream } from '#domain/users/user.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
@@ -47,7 +47,7 @@ import type { EnrolmentPorts, IssuerResponse } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
 import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { isAtLimit, type OrderDeps, resolveCertificateNames } from './external-orders.ts';
-import { createUserCsr } from './person-csr.ts';
+import { createUserCsr } from './user-csr.ts';
 
 export interface IssuerPorts extends EnrolmentPorts, CaPorts, OrderDeps {
   readonly keys: CaPorts['keys'] & EnrolmentPorts['keys'];

@@ -19,8 +19,8 @@ import { isUnusable } from '#domain/pki/certificates/external-request.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
-import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { EnrolledUser } from '#projections/users.ts';
 import { currentSmimeKeys } from './certified-keys.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 

@@ -5,7 +5,7 @@ import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { createCaSigner, findIssuingCa, issuerUrls } from './own-authority.ts';
+import { createCaSigner, findIssuingCa, issuerUrls } from './own-ca.ts';
 
 const VALIDITY_DAYS = 397; // Installed by hand, so renewed only once a year.
 

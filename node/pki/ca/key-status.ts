@@ -9,11 +9,11 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import type { CertifiedKey, SmimeKeys } from '#domain/users/person.ts';
+import type { CertifiedKey, SmimeKeys } from '#domain/users/user.ts';
 import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { readCa } from './own-authority.ts';
+import { readCa } from './own-ca.ts';
 
 /** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;

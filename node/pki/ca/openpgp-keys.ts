@@ -24,7 +24,7 @@ import {
   ownerSubject,
 } from '#domain/pki/keys/key-record.ts';
 import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type UserEvent, type UserRefusal, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserEvent, type UserRefusal, userDecider, userStream } from '#domain/users/user.ts';
 import {
   certifyKey,
   describeKey,

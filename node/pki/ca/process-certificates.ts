@@ -23,7 +23,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { createCaSigner, findIssuingCa, issuerUrls, readCa } from './own-authority.ts';
+import { createCaSigner, findIssuingCa, issuerUrls, readCa } from './own-ca.ts';
 
 const ISSUED_PER_DAY_MAX = 5;
 const POLL_MS = 1_000; // A new gateway offers STARTTLS within a second of its CA being created.

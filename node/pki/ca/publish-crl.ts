@@ -8,7 +8,7 @@ import {
   countRevoked,
   crlEntries,
   nextCrlNumber,
-} from '#domain/pki/certificates/authority.ts';
+} from '#domain/pki/certificates/certificate-authority.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import {
   type CommandMeta,
@@ -18,7 +18,7 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { createCaSigner, readCa, readIssuingCas } from './own-authority.ts';
+import { createCaSigner, readCa, readIssuingCas } from './own-ca.ts';
 
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;

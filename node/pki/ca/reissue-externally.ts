@@ -7,7 +7,7 @@ import {
   issuerId,
 } from '#domain/pki/certificates/external-issuers.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
-import type { EnrolledUser } from '#projections/people.ts';
+import type { EnrolledUser } from '#projections/users.ts';
 import type { CaSettings } from './ca-ports.ts';
 import { activateCertificate, type IssuerPorts, requestFromIssuer } from './external-enrolment.ts';
 import {

@@ -14,17 +14,17 @@ import {
   type ReissueFailure,
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
-import { listSmimeKeys, type SmimeKeys } from '#domain/users/person.ts';
+import { listSmimeKeys, type SmimeKeys } from '#domain/users/user.ts';
 import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import {
   certificatesToRevoke,
   orderedCertificatesToRevoke,
   usersToReissue,
 } from '#projections/reissue-work.ts';
+import type { EnrolledUser } from '#projections/users.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './key-status.ts';

@@ -5,7 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
+import type { CaPurpose } from '#domain/pki/certificates/certificate-authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type CommandMeta, errorCode, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -16,7 +16,7 @@ import type { CompanyKeyPorts } from './company-key.ts';
 import { countPostQuantum } from './effective-profile.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 import { renewOpenPgpKey, VALIDITY_MS } from './openpgp-keys.ts';
-import { findIssuingCa, readCa } from './own-authority.ts';
+import { findIssuingCa, readCa } from './own-ca.ts';
 
 /** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
 const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;

@@ -9,8 +9,8 @@
  */
 
 import type { Decider } from '#domain/kernel/decider.ts';
-import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
@@ -24,7 +24,7 @@ import {
 import { createRootCa, createSubordinateCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { joinDrafts } from './generate-key.ts';
-import { readCa, readIssuingCas } from './own-authority.ts';
+import { readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrls } from './publish-crl.ts';
 
 /** False once the root's key has been taken offline, or there is a CA under another root. */

@@ -6,17 +6,17 @@
 
 import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { caDecider, caStream } from '#domain/pki/certificates/authority.ts';
 import {
   type CertificateRefusal,
   certificateDecider,
   certificateStream,
   type RevocationReason,
 } from '#domain/pki/certificates/certificate.ts';
+import { caDecider, caStream } from '#domain/pki/certificates/certificate-authority.ts';
 import { type CommandMeta, toNewEvent, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { readCa } from './own-authority.ts';
+import { readCa } from './own-ca.ts';
 
 export type RevokeResult =
   { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: CertificateRefusal };

@@ -6,14 +6,14 @@
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { caDecider, caStream, ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream, ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { type CommandMeta, execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuingCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type OwnCa, readCa, readIssuingCas } from './own-authority.ts';
+import { type OwnCa, readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
 const LOAN_MS = 3_600_000;

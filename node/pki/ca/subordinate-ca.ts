@@ -6,25 +6,25 @@
  */
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { caDecider, caStream } from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   type CaRequest,
   ISSUING_STREAM,
   issuingDecider,
   nextCaNumber,
 } from '#domain/pki/certificates/issuing.ts';
-import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
+import { externalCaViolations } from '#node/formats/crypto/x509/ca-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/issue-authority.ts';
+import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import { ensureRootCa, subordinateName } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
-import { buildCrlUrl, readIssuingCas } from './own-authority.ts';
+import { buildCrlUrl, readIssuingCas } from './own-ca.ts';
 
 /** The CA's key is generated here and never leaves. */
 export async function requestCa(ports: CaPorts, settings: CaSettings, meta: CommandMeta): Promise<CaRequest> {

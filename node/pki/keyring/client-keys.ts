@@ -10,8 +10,8 @@ import type { ClientKeys } from '#domain/mail/classify.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
+import type { AssignedKey } from '#projections/key-assignments.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
 import {

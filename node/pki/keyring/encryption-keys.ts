@@ -18,8 +18,8 @@ import {
   LookupFailed,
 } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
+import type { AssignedKey } from '#projections/key-assignments.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
 

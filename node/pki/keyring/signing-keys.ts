@@ -1,9 +1,9 @@
 /** The signing keys of a user or a mail domain: existing ones that are valid for long enough, otherwise new ones. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { DomainSigningMode } from '#domain/policy/plan.ts';
+import type { DomainSigningMode } from '#domain/policy/planning/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import type { CertifiedKey } from '#domain/users/person.ts';
+import type { CertifiedKey } from '#domain/users/user.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { RENEW_BEFORE_MS } from '#node/pki/ca/key-status.ts';
 import { type ClockWatch, clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';

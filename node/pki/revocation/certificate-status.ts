@@ -20,7 +20,7 @@ import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlCache } from './crl-cache.ts';
 import type { FetchIssuers } from './issuer-cache.ts';
-import type { KnownCas } from './known-authorities.ts';
+import type { KnownCas } from './known-cas.ts';
 import type { LocalCrls } from './local-crls.ts';
 import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';

@@ -13,7 +13,7 @@ import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import type { CertificateDetails } from '#domain/pki/certificates/certificate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { KnownCas } from './known-authorities.ts';
+import { KnownCas } from './known-cas.ts';
 
 // The index follows the log, starting from the snapshot of an earlier run.
 

@@ -8,7 +8,7 @@
 
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -23,8 +23,8 @@ import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { certificateAsSeenBy } from '#projections/upload-trust.ts';
-import { createNoStatusCache } from './issuers-without-status.ts';
 import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
+import { createNoStatusCache } from './no-status-cache.ts';
 import { findOtherEncodings } from './other-encodings.ts';
 import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';

@@ -2,7 +2,7 @@
  * The verdict for a certificate that is trusted by its path: that of the first valid path without revocations, or else
  * of the least bad one.
  */
-import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
 import type { PathFault, PathProblem } from '#node/formats/crypto/x509/path-validation.ts';
 import { isSignatureUnaffected } from '#node/formats/crypto/x509/revocation.ts';

@@ -1,6 +1,6 @@
 /** The contract of certificate validation, for the mail pipeline and the admin server. */
 
-import type { SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
+import type { SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';

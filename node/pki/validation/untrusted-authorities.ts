@@ -11,7 +11,7 @@ import { dirname } from 'node:path';
 import { z } from 'zod';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -10,7 +10,7 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import { applyYamlChanges, type EntryChange } from './changed-yaml.ts';
+import { applyYamlChanges, type EntryChange } from './apply-yaml-changes.ts';
 import { parseSettingsText, readSettingsText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
 import { SettingsError } from './settings-error.ts';

@@ -3,11 +3,11 @@
  * anyway, so that a file that once worked cannot block an upgrade.
  */
 import { stringify } from 'yaml';
-import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/address-input.ts';
+import { isProxyRange, isRange, parseNextHop, parseRouteDomain } from './address-syntax.ts';
 import { passwordTarget } from './merge-shared.ts';
 import { hasStoredPassword } from './route-passwords.ts';
 import type { IgnoredSetting, Settings } from './settings.ts';
-import { isProxyRange, isRange, parseNextHop, parseRouteDomain } from './written-settings.ts';
 
 type Route = Settings['send']['routes'][number];
 type Path = readonly (string | number)[];

@@ -15,6 +15,7 @@ import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
 import { findOpenRelay } from './never-inside.ts';
+import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
 import { hasStoredPassword } from './route-passwords.ts';
@@ -23,7 +24,6 @@ import { SettingsError } from './settings-error.ts';
 import { listPaths, withAbsolutePaths } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
 import { readSharedFile } from './shared-file.ts';
-import { readConfigText } from './written-text.ts';
 
 /** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
 function withDemoRoute(settings: Settings): Settings {

@@ -4,8 +4,8 @@
  * open relay that signs mail (docs/install/container.md).
  */
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
+import { isLoopback } from './address-syntax.ts';
 import type { Settings } from './settings.ts';
-import { isLoopback } from './written-settings.ts';
 
 /** The environment variable with those addresses, separated by spaces. The container's entry point sets it. */
 export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';

@@ -1,8 +1,8 @@
 /** `fetch.proxy`: the forward proxy for outgoing HTTP. */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { isRange, splitRangeList } from './address-syntax.ts';
 import { filePath } from './setting-schemas.ts';
-import { isRange, splitRangeList } from './written-settings.ts';
 
 /** Normalises `*.example.org` and `.example.org` to `example.org`. Returns null if it is not a domain name. */
 export const parseExceptionDomain = (text: string): string | null =>

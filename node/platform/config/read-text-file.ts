@@ -1,6 +1,6 @@
 /**
  * Reads password and certificate files in whatever encoding they were saved, or fails with the file and line. For YAML
- * files, see `written-text.ts`.
+ * files, see `read-config-text.ts`.
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -6,10 +6,10 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseNextHop } from './address-syntax.ts';
 import { dataLayout } from './layout.ts';
 import { passwordTarget } from './merge-shared.ts';
 import type { Settings } from './settings.ts';
-import { parseNextHop } from './written-settings.ts';
 
 type Route = Settings['send']['routes'][number];
 

@@ -1,8 +1,8 @@
 /** `scan`: the virus scanners for the `scan` action. Scanners of the same type are fallbacks for each other. */
 import { z } from 'zod';
+import { parseHost } from './address-syntax.ts';
 import { editable } from './editable.ts';
 import { filePath, positive } from './setting-schemas.ts';
-import { parseHost } from './written-settings.ts';
 
 const MB = 1024 * 1024;
 const DEBIAN_CLAMD_SOCKET = '/run/clamav/clamd.ctl';

@@ -1,9 +1,9 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
 import { routeName } from '#domain/policy/route-name.ts';
+import { parseHost } from './address-syntax.ts';
 import { editable } from './editable.ts';
 import { filePath, port, positive } from './setting-schemas.ts';
-import { parseHost } from './written-settings.ts';
 
 /** Consumer providers. Their servers can be verified, but the provider can read the mailbox. */
 const CONSUMER_DOMAINS = `

@@ -5,8 +5,8 @@
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { splitRangeList } from './address-syntax.ts';
 import { editable } from './editable.ts';
-import { splitRangeList } from './written-settings.ts';
 
 const ADDRESSES_MAX = 16;
 const DNS_NAME = /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z][a-z0-9-]{0,61}[a-z0-9]$/;

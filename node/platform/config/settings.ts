@@ -6,7 +6,8 @@
 
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { isTimeZone } from '#domain/policy/local-time.ts';
+import { isTimeZone } from '#domain/policy/conditions/local-time.ts';
+import { isRange, parseHost, splitRangeList } from './address-syntax.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { editable } from './editable.ts';
 import { hsmSettings } from './hsm-settings.ts';
@@ -25,7 +26,6 @@ import {
   positive,
   programPath,
 } from './setting-schemas.ts';
-import { isRange, parseHost, splitRangeList } from './written-settings.ts';
 
 export const EXAMPLE_HOSTNAME = 'gateway.example.org';
 

@@ -1,11 +1,11 @@
 /** Explains a start-up failure caused by a setting: its name, its line, and what to do. */
 
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
-import { bracketHost } from './bracketed.ts';
+import { bracketHost } from './bracket-host.ts';
 import { listListeningPorts, resolveHealthEndpoint } from './listening-ports.ts';
+import { readConfigText } from './read-config-text.ts';
 import { readYaml } from './read-yaml.ts';
 import type { Settings } from './settings.ts';
-import { readConfigText } from './written-text.ts';
 
 type Path = readonly (string | number)[];
 type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };

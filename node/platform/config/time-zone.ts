@@ -1,5 +1,5 @@
 /** The time zone in which the gateway shows times to people. Logs, the API and the CLI use UTC. */
-import { isTimeZone } from '#domain/policy/local-time.ts';
+import { isTimeZone } from '#domain/policy/conditions/local-time.ts';
 
 let machineZone: string | undefined;
 

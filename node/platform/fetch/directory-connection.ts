@@ -8,10 +8,10 @@ import { type BlockList, connect, type Socket } from 'node:net';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
 import { assertPublicLiteral, guardedLookup } from './address-guard.ts';
-import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
 import { describeEarlyClose, describeLdapError } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
+import { IdleTimeoutError } from './run-with-timeout.ts';
 import { tlsOptions, withoutNodeAdvice } from './trust-options.ts';
 
 export class TooLargeError extends Error {}

@@ -9,7 +9,6 @@ import { isUtf8 } from 'node:buffer';
 import type { BlockList } from 'node:net';
 import type { Client, Entry } from 'ldapts';
 import { Attribute, Change } from 'ldapts';
-import { runWithTimeout } from './bounded.ts';
 import { TooLargeError, withDirectory } from './directory-connection.ts';
 import { describeLdapError } from './ldap-result.ts';
 import type {
@@ -22,6 +21,7 @@ import type {
   FetchResult,
   GetRequest,
 } from './port.ts';
+import { runWithTimeout } from './run-with-timeout.ts';
 
 /** ldapts decodes values as UTF-8 unless their attribute is in a list. This list contains every attribute. */
 class EveryAttribute extends Array<string> {

@@ -10,8 +10,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { AUTHENTIC_DATA, type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
-import { runWithTimeout } from './bounded.ts';
 import type { DnsResult } from './port.ts';
+import { runWithTimeout } from './run-with-timeout.ts';
 
 export interface Resolver {
   readonly host: string;

@@ -7,11 +7,11 @@
 
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
-import { runWithTimeout } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
 import type { RecordsQuery, RecordsResult } from './port.ts';
+import { runWithTimeout } from './run-with-timeout.ts';
 
 const CACHE_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
 const FAILURE_CACHE_MS = 5_000;

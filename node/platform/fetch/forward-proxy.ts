@@ -11,9 +11,9 @@ import type { Duplex } from 'node:stream';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
+import { IdleTimeoutError } from './run-with-timeout.ts';
 import { type TlsTrust, tlsOptions } from './trust-options.ts';
 
 const AUTHENTICATION_REQUIRED = 407;

@@ -2,7 +2,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { BlockList } from 'node:net';
 import { mayConnect } from './address-guard.ts';
-import { runWithTimeout } from './bounded.ts';
 import { type HttpSettings, sendHttp } from './http-client.ts';
 import type {
   ExchangeRequest,
@@ -14,6 +13,7 @@ import type {
   Redirects,
 } from './port.ts';
 import { parseRetryAfter } from './retry-after.ts';
+import { runWithTimeout } from './run-with-timeout.ts';
 
 const IDLE_TIMEOUT_MS = 30_000;
 const NOT_MODIFIED = 304;

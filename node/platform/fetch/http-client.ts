@@ -17,12 +17,12 @@ import {
   BlockedAddressError,
   filteredLookup,
 } from './address-guard.ts';
-import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
 import { DNS_MESSAGE, resolveOverHttps } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, toProxyError } from './forward-proxy.ts';
 import type { ExchangeRequest, Redirects } from './port.ts';
 import { chooseProxy, type NameResolver, systemNameResolver } from './proxy-guard.ts';
+import { IdleTimeoutError } from './run-with-timeout.ts';
 import { tlsOptions } from './trust-options.ts';
 
 const REDIRECTS_MAX = 10; // The same limit as Go's client.

@@ -6,8 +6,8 @@
  */
 import { lookup, resolveNs } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { isRange } from '#node/platform/config/address-syntax.ts';
 import { parseExceptionDomain } from '#node/platform/config/proxy-settings.ts';
-import { isRange } from '#node/platform/config/written-settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type AddressFilter, allowedRanges, BlockedAddressError } from './address-guard.ts';
 

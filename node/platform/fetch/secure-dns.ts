@@ -7,8 +7,8 @@
  */
 import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
+import { parseHost } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { parseHost } from '#node/platform/config/written-settings.ts';
 import { type Resolver, responseCode } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
 import { createResolverPool } from './resolver-pool.ts';

@@ -6,7 +6,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listenOnUnixSocket, type UnixListener } from './own-socket.ts';
+import { listenOnUnixSocket, type UnixListener } from './unix-listener.ts';
 
 const BEAT_MS = 1000;
 const DEAD_AFTER_MS = 10_000; // Ten missed beats, more than a long garbage collection or a busy disk can cause.

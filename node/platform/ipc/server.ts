@@ -11,8 +11,8 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createFrameReader, encodeFrame, FRAME_BYTES_MAX } from './frame.ts';
-import { listenOnUnixSocket } from './own-socket.ts';
 import { findHandler, type Handlers, type Request, type Result } from './port.ts';
+import { listenOnUnixSocket } from './unix-listener.ts';
 
 const TOKEN_FRAME_BYTES_MAX = 1024; // Limits the memory that an unauthenticated client can use.
 

@@ -5,7 +5,7 @@
  * The process ignores input, so no token is needed and a compromised client cannot influence it.
  */
 import { connect } from 'node:net';
-import { listenOnUnixSocket, type UnixListener } from './own-socket.ts';
+import { listenOnUnixSocket, type UnixListener } from './unix-listener.ts';
 
 const TIMEOUT_MS = 3000;
 

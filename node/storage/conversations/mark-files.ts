@@ -8,7 +8,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Marks } from '#domain/policy/conversation-marks.ts';
+import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
 
 const RETENTION_MONTHS = 24;
 const FILE_NAME = /^\d{4}-\d\d\.[0-9a-f]{16}$/;

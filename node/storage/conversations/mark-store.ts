@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { Marks } from '#domain/policy/conversation-marks.ts';
+import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import {

@@ -109,7 +109,7 @@ const QUEUE_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,200}$/;
  * first run must not be mistaken for one with other recipients. Such a run can send a copy twice, but never lose one.
  *
  * `variant` distinguishes copies for the same recipients. The last part depends on the recipients alone, which is how a
- * gateway that takes the message over recognises their copy (node/cluster/shadow/operator-actions.ts).
+ * gateway that takes the message over recognises their copy (node/cluster/shadow/owner/operator-actions.ts).
  */
 export function buildQueueId(
   spoolId: string,

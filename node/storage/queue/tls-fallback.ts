@@ -25,7 +25,7 @@ const requestSchema = z.object({
 
 export type FallbackRequest = z.infer<typeof requestSchema>;
 
-/** It has the form of a bounce's id, so that a cluster does not count the entry as delivered (node/cluster/shadow/message-registry.ts). */
+/** It has the form of a bounce's id, so that a cluster does not count the entry as delivered (node/cluster/shadow/owner/message-registry.ts). */
 export const fallbackId = ({ queueId, recipients }: FallbackRequest): string =>
   `${queueId}.f0.${recipients[0]}`;
 

@@ -25,7 +25,7 @@ import {
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const bob = 'bob@partner.example'; // Has a certificate.
 const paula = 'paula@pdf.example';

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { startWatchdog, stopEtcdMembers } from '../../support/cluster/etcd-leash.ts';
+import { startWatchdog, stopEtcdMembers } from '../../support/cluster/process-watchdog.ts';
 import { addDomain, cli, succeeds } from '../../support/cluster/run-cluster.ts';
 import { findCopies, findOwners } from '../../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../../support/cluster/waiting-messages.ts';

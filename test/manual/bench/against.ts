@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
@@ -15,7 +15,7 @@ import { gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { type CountingSink, countingSink, type Load, throughput } from './mail-load.ts';
 import { ROUNDS, scaled } from './scale.ts';
-import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-users.ts';
 
 const LONG_ROUNDS = 3 * ROUNDS;
 const MAILS = scaled(1000);

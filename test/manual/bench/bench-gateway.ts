@@ -1,7 +1,7 @@
 /** The gateway under measurement: a complete test gateway with the benchmark's rule set and a given next hop. */
 
 import { readFileSync } from 'node:fs';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';

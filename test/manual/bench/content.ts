@@ -2,8 +2,8 @@
 
 import type { ContentMatcher } from '#domain/policy/content/content-matcher.ts';
 import { DETECTORS } from '#domain/policy/content/content-query.ts';
-import { HEALTH_DOCUMENTS, HEALTH_TERMS } from '#domain/policy/content-template-terms.ts';
-import type { Rule } from '#domain/policy/rule.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { HEALTH_DOCUMENTS, HEALTH_TERMS } from '#domain/policy/templates/content-template-terms.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureOf, inRounds } from './bench-row.ts';

@@ -1,10 +1,10 @@
 /** P22: the decision for 20 recipients under a rule set of 1,000 rules, of which only the last matches. */
 
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import type { Condition } from '#domain/policy/condition.ts';
+import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/plan.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type BenchRow, figureOf, quantile } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 

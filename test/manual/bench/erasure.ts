@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { disclosureDecider, disclosureStream } from '#domain/admin/audit/disclosure.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import type { ErasurePreview } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, processesOf, SENDER } from './bench-gateway.ts';

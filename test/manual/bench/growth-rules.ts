@@ -3,7 +3,7 @@
  * that rule set.
  */
 
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { conditionOf } from './decision.ts';

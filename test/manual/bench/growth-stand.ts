@@ -1,5 +1,5 @@
 /** The gateway for P27. The sender address selects the protection, so that one gateway serves all kinds of message. */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { benchGateway, PASS_THROUGH, protectedBy } from './bench-gateway.ts';
 import type { Stand } from './growth-cost.ts';
 import { timedSink } from './timed-load.ts';

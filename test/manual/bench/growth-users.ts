@@ -2,7 +2,7 @@
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { byOperator, record } from './bulk-events.ts';

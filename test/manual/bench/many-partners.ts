@@ -35,7 +35,7 @@ import {
   makeCertificate,
   rfc822,
   type TestCertificate,
-} from '../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../support/node/formats/crypto/x509/build-certificate.ts';
 import { byOperator, record } from './bulk-events.ts';
 
 const KNOWN_MS = 300_000;

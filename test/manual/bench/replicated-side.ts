@@ -1,7 +1,7 @@
 /** Three real etcd members, with one gateway's replicated log on top of them and a bare etcd client that uses separate keys. */
 import { randomUUID } from 'node:crypto';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { EtcdMembers } from '../../support/consensus/etcd/etcd-members.ts';
 import { ScratchCluster } from '../../support/consensus/replicated/scratch-cluster.ts';

@@ -14,7 +14,7 @@ import { countingSink, throughput } from './mail-load.ts';
 import { postfixPeer } from './peer-postfix.ts';
 import { turnOf } from './processor-time.ts';
 import { ROUNDS, scaled } from './scale.ts';
-import { createSmimeUsers, importSmimeUsers, incomingFile, smimePair } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, incomingFile, smimePair } from './smime-users.ts';
 
 const MAILS = scaled(400);
 const MAILS_OF_FILTER = scaled(80); // The filter is slow, and its rate does not depend on the count.

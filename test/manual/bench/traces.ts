@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import pino from 'pino';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';

@@ -3,7 +3,7 @@
  * PDF are written in the portal, and do not arrive by SMTP.
  */
 import assert from 'node:assert/strict';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { extractPdf, extractPdfPassword, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -22,7 +22,7 @@ import {
   textEntity,
 } from './sample-messages.ts';
 import { listedIn } from './scale.ts';
-import { createSmimeUsers, importSmimeUsers, smimePair } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, smimePair } from './smime-users.ts';
 import { type Load, sendLoad, type TimedSink, timedSink } from './timed-load.ts';
 
 const PLAIN_RECIPIENT = 'carol@partner.example';

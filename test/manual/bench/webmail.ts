@@ -16,7 +16,7 @@ import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';

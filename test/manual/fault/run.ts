@@ -21,8 +21,8 @@ const FUZZED = [
   'test/integration/node/mail/receive/fuzz.test.ts',
   'test/integration/node/partners/key-server/ldap/protocol.test.ts',
   'test/integration/node/formats/pdf/bad-input.test.ts',
-  'test/unit/domain/policy/never-in-clear.test.ts',
-  'test/integration/node/mail/protect/never-in-clear.test.ts',
+  'test/unit/domain/policy/never-unencrypted.test.ts',
+  'test/integration/node/mail/protect/never-unencrypted.test.ts',
 ];
 const SIMULATED_RUNS = 10_000;
 

@@ -1,10 +1,10 @@
 /** The messages of a soak test: what is sent, how often, and what must arrive. */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';
-import { createSmimeUsers, importSmimeUsers, smimePair } from '../bench/smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, smimePair } from '../bench/smime-users.ts';
 
 /** Included in every message, to check whether it is readable on arrival. */
 const LINE = 'A line of an ordinary mail, with an end and some text in it.\r\n';

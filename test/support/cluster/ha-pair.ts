@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setDefaultCACertificates } from 'node:tls';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { mailCatcher } from '../gateway/mail-catcher.ts';
 import { until } from '../gateway/until.ts';

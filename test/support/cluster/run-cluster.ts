@@ -19,7 +19,7 @@ import { freePort } from '../free-port.ts';
 import { type Gateway, runGateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 import { PROGRAM } from '../program.ts';
-import { startWatchdog, stopEtcdMembers } from './etcd-leash.ts';
+import { startWatchdog, stopEtcdMembers } from './process-watchdog.ts';
 import type { Wires } from './wires.ts';
 
 const LEASE_MS = 3000;

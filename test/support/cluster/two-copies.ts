@@ -1,9 +1,9 @@
 /** The invariant of the replicated spool, checked on the disks: a waiting message has one owner and a copy on another gateway. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
-import { readOwnState } from '#node/cluster/shadow/own-state.ts';
-import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
+import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
+import { readOwnState } from '#node/cluster/shadow/owner/own-state.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../gateway/until.ts';

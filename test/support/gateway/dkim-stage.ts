@@ -1,5 +1,5 @@
 /** A gateway with the test's own DNS server, and rules that either sign messages or leave them unchanged. */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { addOurDomain } from './our-domain.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';

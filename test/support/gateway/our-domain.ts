@@ -1,5 +1,5 @@
 /** Adds a mail domain to the test gateway, and waits until its outside listener accepts mail for it. */
-import { RawSmtpClient } from '../node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../node/mail/receive/raw-smtp-client.ts';
 import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';
 

@@ -1,6 +1,6 @@
 /** What the PDF scenarios share: Alice's messages, the resulting carriers and notices, rules and policy. */
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { CapturedMail } from './mail-catcher.ts';
 import type { Gateway } from './run-gateway.ts';
 import { submit } from './submit.ts';

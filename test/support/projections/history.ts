@@ -39,12 +39,12 @@ import {
   webmailServerDecider,
   webmailServerStream,
 } from '#domain/partners/webmail/webmail-server.ts';
-import { type CaEvent, caDecider } from '#domain/pki/certificates/authority.ts';
 import {
   type CertificateDetails,
   type CertificateEvent,
   certificateDecider,
 } from '#domain/pki/certificates/certificate.ts';
+import { type CaEvent, caDecider } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   EXTERNAL_ISSUERS_STREAM,
   type ExternalIssuerEvent,
@@ -65,8 +65,8 @@ import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts'
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { type KeyAssignmentEvent, keyAssignmentDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
-import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
-import { type DelegationEvent, delegationDecider, delegationStream } from '#domain/users/deputy.ts';
+import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rules/rule-set-record.ts';
+import { type DelegationEvent, delegationDecider, delegationStream } from '#domain/users/delegation.ts';
 import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
 import {
@@ -74,8 +74,8 @@ import {
   organisationDecider,
   organisationStream,
 } from '#domain/users/organisation.ts';
-import { type UserListEvent, userListDecider, userListStream } from '#domain/users/people-list.ts';
-import { type UserEvent, userDecider } from '#domain/users/person.ts';
+import { type UserEvent, userDecider } from '#domain/users/user.ts';
+import { type UserListEvent, userListDecider, userListStream } from '#domain/users/user-list.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 
 /** An event of any stream, with an actor and a reason where a test needs them. */

@@ -14,7 +14,7 @@ import type {
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
-import { opensslCa } from '#test/support/gateway/openssl-authority.ts';
+import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import {
   ANNA,
   addLeasKey,

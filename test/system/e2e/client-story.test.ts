@@ -13,7 +13,7 @@ import type { Page } from 'playwright-core';
 import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { type Firefox, startFirefox } from '../../support/e2e/firefox.ts';
 import { type LawFirm, lawFirm } from '../../support/e2e/law-firm.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { extractPdfPassword, extractText } from '../../support/gateway/pdf-partner.ts';
 import { until } from '../../support/gateway/until.ts';

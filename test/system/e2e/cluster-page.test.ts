@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
-import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
+import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import {

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
+import { filledForm } from '../../support/gateway/compose-form.ts';
 import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { filledForm } from '../../support/gateway/written-form.ts';
 import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 

@@ -9,7 +9,7 @@ import { after, before, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type ClusterPageOf, clusterPageOf } from '../../cluster/cluster-page.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 

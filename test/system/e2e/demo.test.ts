@@ -15,7 +15,7 @@ import type { Locator, Page, Request } from 'playwright-core';
 import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { readByPdfJs } from '../../support/node/formats/pdf/pdf-reader.ts';

@@ -17,7 +17,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
 import { freePort } from '../../support/free-port.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -23,7 +23,7 @@ import { describeInOwnNetwork } from '../../support/cluster/own-network.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { accessible } from '../../support/e2e/look.ts';
+import { accessible } from '../../support/e2e/page-checks.ts';
 import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -9,12 +9,12 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import {
   ALICE,
   type PublishedUsers,
   publishedUsers,
-} from '../../support/node/partners/key-server/published-people.ts';
+} from '../../support/node/partners/key-server/published-users.ts';
 import {
   type RunningKeyServer,
   runningKeyServer,

@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { IS_DRAWN, OFFERED } from '../../support/e2e/look.ts';
+import { IS_DRAWN, OFFERED } from '../../support/e2e/page-checks.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';

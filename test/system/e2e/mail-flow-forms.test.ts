@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { parse } from 'yaml';
 import { type ClusterPageOf, clusterPageOf } from '../../cluster/cluster-page.ts';
-import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { ANNA, publishRules } from '#test/support/node/admin/server/seed.ts';
 import {
   addDeferredMessage,

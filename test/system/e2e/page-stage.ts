@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import { builtPage } from '#test/support/e2e/built-page.ts';
-import * as look from '#test/support/e2e/look.ts';
+import * as look from '#test/support/e2e/page-checks.ts';
 import {
   PASSWORD,
   type RunningWeb,

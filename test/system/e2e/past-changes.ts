@@ -11,7 +11,7 @@ import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { webClient } from '../../support/node/admin/server/web-client.ts';
-import { pem, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import { pem, root } from '../../support/node/formats/crypto/x509/build-certificate.ts';
 import { ccadbReport } from '../../support/node/pki/root-lists.ts';
 
 const DAY_MS = 86_400_000;

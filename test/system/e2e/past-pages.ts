@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../support/e2e/look.ts';
-import { headOf } from './past-questions.ts';
+import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
+import { headOf } from './past-queries.ts';
 import type { PastStage } from './past-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;

@@ -14,7 +14,7 @@ import { PAST_PROCEDURES, procedureNames } from '../../support/node/admin/server
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } from './past-changes.ts';
-import { type Answers, answersOf, headOf } from './past-questions.ts';
+import { type Answers, answersOf, headOf } from './past-queries.ts';
 
 /** Each of these calls records an event itself. */
 const EXPORTS = procedureNames(({ past, discloses }) => past === true && discloses !== 'nothing');

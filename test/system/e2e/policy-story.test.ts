@@ -15,12 +15,12 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { PROGRAM } from '../../support/program.ts';
-import { headOf } from './past-questions.ts';
+import { headOf } from './past-queries.ts';
 
 const WAIT_MS = 120_000;
 const [ALICE, BOB] = ['alice@example.org', 'bob@partner.example'];

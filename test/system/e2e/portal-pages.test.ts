@@ -19,7 +19,7 @@ import type {
   SignInResult,
 } from '#node/partners/portal/backend/port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import {
   type DemoPortal,
   demoPortal,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { freePort } from '#test/support/free-port.ts';
-import { opensslCa } from '#test/support/gateway/openssl-authority.ts';
+import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import { fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { fakeHost } from '#test/support/node/admin/server/fake-host.ts';
 import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';

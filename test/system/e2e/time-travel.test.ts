@@ -18,7 +18,7 @@ import type { Difference } from '#node/admin/features/audit/log/past-service.ts'
 import { expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { PAST_PROCEDURES } from '../../support/node/admin/server/declared-procedures.ts';
 import { pastPages } from './past-pages.ts';
-import { answersOf, NEVER_DIFFER } from './past-questions.ts';
+import { answersOf, NEVER_DIFFER } from './past-queries.ts';
 import { type PastStage, pastStage } from './past-stage.ts';
 
 let stage: PastStage;

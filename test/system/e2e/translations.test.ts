@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { createInstance } from 'i18next';
 import { z } from 'zod';
 import { formatReason, methodName, reason } from '#domain/policy/reasons.ts';
-import { ruleSetSchema } from '#domain/policy/rule-set.ts';
+import { ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
 import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
@@ -18,7 +18,7 @@ import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { FORMS } from '../../../admin-ui/src/app/search-fields.ts';
 import { translateRulePhrase } from '../../../admin-ui/src/pages/approvals/change-phrases.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
-import { listEventSchemas } from '../../support/domain/forms-written.ts';
+import { listEventSchemas } from '../../support/domain/event-schemas.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
 

@@ -12,7 +12,7 @@ import type { Page } from 'playwright-core';
 import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import { decodeQuotedPrintable, type MailCatcher, mailCatcher } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { startFirefox } from '../../support/e2e/firefox.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import {
   ADDRESS,
   type MailboxStage,

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';

@@ -18,8 +18,8 @@ import {
   childReceive,
   endAllChildren,
 } from '../../support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { type SpoolFolder, spoolFolder } from '../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;

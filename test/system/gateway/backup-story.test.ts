@@ -24,7 +24,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { formatBackupName, parseBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';

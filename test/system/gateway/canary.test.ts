@@ -11,7 +11,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { decryptKey, readPrivateKey } from 'openpgp';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';

@@ -12,7 +12,7 @@ import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { type CloudStage, CONTOSO, cloudStage, DECRYPT, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 import { CLOUD_NAME, deliver, type ReturnedMail, type Tenant } from './cloud/exchange-online.ts';
 

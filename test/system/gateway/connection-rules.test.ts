@@ -15,7 +15,7 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 import { PROGRAM } from '../../support/program.ts';
 

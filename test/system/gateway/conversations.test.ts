@@ -7,8 +7,9 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { after, before, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
+import { filledForm } from '../../support/gateway/compose-form.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -19,7 +20,6 @@ import {
   type WebmailStage,
   webmailStage,
 } from '../../support/gateway/webmail-stage.ts';
-import { filledForm } from '../../support/gateway/written-form.ts';
 import { cli } from '../../support/node/admin/cli/cli-run.ts';
 import { compoundFile } from '../../support/node/formats/documents/compound-file.ts';
 

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { freePort } from '../../support/free-port.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 

@@ -11,7 +11,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSy
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { messageDigest } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
 import { simpleTnef } from '../../support/domain/formats/tnef/tnef-file.ts';

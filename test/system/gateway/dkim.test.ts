@@ -18,7 +18,7 @@ import {
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-ca.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

@@ -1,7 +1,7 @@
 /** Two running gateways as partners: each signs with its domain key and encrypts to the other's. No user has keys. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

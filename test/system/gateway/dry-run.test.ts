@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { Condition } from '#domain/policy/condition.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { Condition } from '#domain/policy/conditions/condition.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

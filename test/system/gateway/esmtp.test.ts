@@ -10,7 +10,7 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 
 const WAIT_MS = 30_000;

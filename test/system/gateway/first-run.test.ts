@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type RuleSetTemplate, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { type RuleSetTemplate, ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { awaitRestart } from '#node/admin/cli/commands/config-outcome.ts';
 import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';

@@ -13,7 +13,7 @@ import {
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 import { type PrivateCa, privateCa } from '../../support/node/platform/fetch/private-ca.ts';
 import { type Squid, squid } from '../../support/node/platform/fetch/squid.ts';
 import { PROGRAM } from '../../support/program.ts';

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const WITHIN_MS = 20_000;

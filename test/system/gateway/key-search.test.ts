@@ -22,7 +22,7 @@ import type { ImportReport } from '#node/admin/features/pki/certificates/certifi
 import type { SourceFindings } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-ca.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { type Slapd, startSlapd, userLdif } from '../../support/gateway/slapd.ts';

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type NoticeTemplate, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import type { Action } from '#domain/policy/actions.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { freePort } from '../../support/free-port.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';

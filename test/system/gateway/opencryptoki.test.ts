@@ -13,7 +13,7 @@ import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -1,12 +1,12 @@
 /** The real Exim and OpenSMTPD as clients and as next hops of the gateway, and protected mail between Exim and Postfix. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { freePort } from '../../support/free-port.ts';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

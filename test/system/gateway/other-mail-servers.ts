@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const START_MS = 60_000;
 const USERS = ['Debian-exim', 'opensmtpd', 'opensmtpq'];

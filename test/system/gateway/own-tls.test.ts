@@ -18,7 +18,7 @@ import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 

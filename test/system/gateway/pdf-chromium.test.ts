@@ -1,7 +1,7 @@
 /** A gateway that renders PDFs with Chromium: through the pipeline, once for all recipients, and with Chromium missing. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {
   extractPdf,
   extractPdfPassword,
@@ -11,7 +11,7 @@ import {
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
+import { CHROMIUM } from '../../support/node/formats/render/local-browser.ts';
 
 type Action = RuleSet['rules'][number]['passes'][number]['actions'][number];
 

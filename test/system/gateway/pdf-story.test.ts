@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import {

@@ -25,7 +25,7 @@ import {
   pem,
   root,
   type TestCertificate,
-} from '../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../support/node/formats/crypto/x509/build-certificate.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
 import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 

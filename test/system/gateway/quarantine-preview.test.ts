@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';

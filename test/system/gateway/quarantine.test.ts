@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';

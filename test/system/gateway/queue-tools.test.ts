@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { PartSummary } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {

@@ -19,14 +19,13 @@ import type { GatewayStatus } from '#node/admin/features/monitoring/status/statu
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { freePort } from '../../support/free-port.ts';
-import { keepProcessDown } from '../../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../../support/gateway/keep-process-down.ts';
 import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
-import { manyCrlEntries } from '../../support/node/formats/crypto/x509/large-crl.ts';
 import {
   DAY,
   intermediateCa,
@@ -34,12 +33,13 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../support/node/formats/crypto/x509/made-crl.ts';
+} from '../../support/node/formats/crypto/x509/build-crl.ts';
+import { manyCrlEntries } from '../../support/node/formats/crypto/x509/large-crl.ts';
 import { aiaExtension, opensslResponder } from '../../support/node/pki/revocation/openssl-responder.ts';
 import { statusLine } from './threat-stage.ts';
 

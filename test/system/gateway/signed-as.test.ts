@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { PdfPairRow } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';

@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

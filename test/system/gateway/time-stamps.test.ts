@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { TimeStampTestResult } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
@@ -21,7 +21,7 @@ import {
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

@@ -19,7 +19,7 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
-import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-authority.ts';
+import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-ca.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { ccadbReport, ccadbTlsReport } from '../../support/node/pki/root-lists.ts';
 

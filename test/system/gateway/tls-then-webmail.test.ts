@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Replay } from '#node/mail/protect/pipeline/content/content.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

@@ -9,7 +9,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { listPartsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

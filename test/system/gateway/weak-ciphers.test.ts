@@ -9,11 +9,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-cas.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import { testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';

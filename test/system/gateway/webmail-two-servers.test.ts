@@ -17,13 +17,13 @@ import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { killAll } from '../../support/cluster/kill-gateway.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
 import { freePort } from '../../support/free-port.ts';
+import { filledForm } from '../../support/gateway/compose-form.ts';
 import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { visitorAt } from '../../support/gateway/webmail-stage.ts';
-import { filledForm } from '../../support/gateway/written-form.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const SOON_MS = 90_000;

@@ -11,6 +11,7 @@ import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
+import { filledForm } from '../../support/gateway/compose-form.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -22,7 +23,6 @@ import {
   type WebmailStage,
   webmailStage,
 } from '../../support/gateway/webmail-stage.ts';
-import { filledForm } from '../../support/gateway/written-form.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

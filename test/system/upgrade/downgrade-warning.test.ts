@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { clusterPageOf } from '../../cluster/cluster-page.ts';
 import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { fitsWidth, readableInDark } from '../../support/e2e/look.ts';
+import { fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { PROGRAM } from '../../support/program.ts';

@@ -1,8 +1,8 @@
 /** Where the editors insert a new policy rule or connection rule. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Rule } from '#domain/policy/rule.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import {
   findInsertPosition,
   shadows,

@@ -3,14 +3,14 @@
  * expected outcome. Like that command, this uses the mail pipeline's own stages.
  */
 
-import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condition.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '../../support/node/admin/cli/run-with.ts';
-import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
+import { factsAbout } from '../../support/node/mail/protect/known-users.ts';
 
 interface Example {
   readonly line: number;

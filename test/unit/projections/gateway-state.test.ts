@@ -8,7 +8,7 @@ import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import {
   buildGatewayState,

@@ -1,7 +1,7 @@
 /** The projections of the rule set, CAs and trust anchors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
 import { recorded, type TestEvent } from '../../support/projections/history.ts';

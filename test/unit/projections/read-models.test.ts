@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import * as fc from 'fast-check';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';

@@ -3,15 +3,9 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import {
-  caCertificateUrl,
-  latestCrl,
-  type OwnCa,
-  readCa,
-  readIssuingCas,
-} from '#node/pki/ca/own-authority.ts';
+import { caCertificateUrl, latestCrl, type OwnCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { CommandContext } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
 import { formatTime, table } from '../core/output.ts';

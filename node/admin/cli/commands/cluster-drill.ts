@@ -4,7 +4,7 @@ import { DRILL_SERVICES, type DrillReport } from '#domain/admin/system/drill-rep
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { describeNote, drillText } from '#node/admin/features/system/drill/drill-texts.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { command, dryRun, flag, option, UsageError } from '../core/command.ts';
 import { createProgressReporter, formatTime, indent, type Lines, table } from '../core/output.ts';
 import { oneOf, splitList, valueType } from '../core/values.ts';

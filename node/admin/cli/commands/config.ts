@@ -7,11 +7,11 @@ import { existsSync, statSync } from 'node:fs';
 import { applicableScopes } from '#domain/admin/setup/shared-settings.ts';
 import { CommandFailed, isAccessDenied, noGatewayError } from '#node/admin/client/admin-client.ts';
 import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { listPaths } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import {
   arg,

@@ -2,7 +2,7 @@
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import {
   arg,
   type Commands,

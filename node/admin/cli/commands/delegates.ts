@@ -1,6 +1,6 @@
 /** `sealgate delegates`: who receives the mail of an absent user, and for how long. */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { dayStartMs, isDate, localDate } from '#domain/policy/local-time.ts';
+import { dayStartMs, isDate, localDate } from '#domain/policy/conditions/local-time.ts';
 import { arg, type Commands, command, flag, option, reason, required, UsageError } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime } from '../core/output.ts';

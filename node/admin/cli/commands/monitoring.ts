@@ -2,8 +2,8 @@
 
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';

@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
-import type { EvaluatedRule } from '#domain/policy/explain.ts';
-import { isDate } from '#domain/policy/local-time.ts';
+import { splitAddressInput } from '#domain/formats/address/address-input.ts';
+import type { EvaluatedRule } from '#domain/policy/analysis/explain.ts';
+import { isDate } from '#domain/policy/conditions/local-time.ts';
 import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';

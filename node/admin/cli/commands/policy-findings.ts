@@ -1,5 +1,5 @@
 /** The findings of the configuration check, for the commands that save or publish rules. */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 

@@ -1,17 +1,17 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. In the API, `book` is a rule set and `doubts` are warnings. */
 
-import { CONTENT_TEMPLATES } from '#domain/policy/content-templates.ts';
-import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
-import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
+import { isWeakeningWarning } from '#domain/policy/analysis/weakened-rules.ts';
 import { formatReason, formatResult } from '#domain/policy/reasons.ts';
-import { ruleChoicesSchema } from '#domain/policy/rule-set-choices.ts';
-import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
-import { isWeakeningWarning } from '#domain/policy/weakened-rules.ts';
+import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/rules/coverage.ts';
+import { CONTENT_TEMPLATES } from '#domain/policy/templates/content-templates.ts';
+import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import { ruleChoicesSchema } from '#domain/policy/templates/rule-set-choices.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
 import {
   arg,
   type Commands,

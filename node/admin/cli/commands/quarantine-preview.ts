@@ -1,5 +1,5 @@
 /** `sealgate quarantine preview` and `previews`: reading a quarantined message, and the setting that allows it. */
-import { MAIN_FIELDS, type PreviewPart } from '#domain/mail/message-preview.ts';
+import { MAIN_FIELDS, type PreviewPart } from '#domain/mail/quarantine/message-preview.ts';
 import texts from '#locales/en/admin/messages.json' with { type: 'json' };
 import { matchShortId } from '#node/admin/server/api/short-id.ts';
 import {

@@ -3,7 +3,7 @@
  * hold, and `silent` lists unreachable gateways.
  */
 
-import { QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
+import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { formatFailure } from '#domain/policy/reasons.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';

@@ -6,7 +6,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units
 import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { namedRoute } from '#node/mail/routing/mailer-table.ts';
-import { parseRouteDomain } from '#node/platform/config/written-settings.ts';
+import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
 import {
   arg,
   type Commands,

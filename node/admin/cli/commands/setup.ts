@@ -3,8 +3,8 @@
 import { stringify } from 'yaml';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   arg,

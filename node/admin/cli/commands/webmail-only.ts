@@ -9,11 +9,11 @@ import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webm
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { loadConfiguredCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isWebmailOnly, standaloneWebmail, webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PACKAGE_DATA, PACKAGE_SETTINGS, startCommand } from '#node/platform/runtime/unit.ts';

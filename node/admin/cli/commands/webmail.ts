@@ -7,7 +7,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
 import { separateServerSettings } from '#node/partners/webmail/server-settings.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import {
   arg,

@@ -4,12 +4,12 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { checkAmbiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { isDate } from '#domain/policy/local-time.ts';
+import { isDate } from '#domain/policy/conditions/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { FILE_BYTES_MAX, fileTooLarge, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
+import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { readConfigText } from '#node/platform/config/written-text.ts';
 import { option, required, UsageError, type ValueType } from './command.ts';
 
 export const valueType = <Value>(

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { DEMO_PARTNER, DEMO_USER } from '#node/mail/demo/demo-material.ts';
 import { loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { PEER_QUERY_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { PEER_QUERY_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 
 /** One kind of request. Its name and fields are a protocol between releases: fields may only be added. */
 export interface PeerRequest<Params, Result, Parsed = Params> {

@@ -3,7 +3,7 @@
  * process. `series` is the version number of a CA's key.
  */
 import { adminUserName } from '#consensus/etcd/gateway-access.ts';
-import type { NodeCa, NodeCas } from '#domain/cluster/authority-renewal.ts';
+import type { NodeCa, NodeCas } from '#domain/cluster/ca-renewal.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type DerByCertificateName,

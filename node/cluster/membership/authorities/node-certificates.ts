@@ -6,7 +6,7 @@
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { MemberFiles } from '#consensus/etcd/command-line.ts';
-import { listTrustedCas, type NodeCas, type PartialNodeCas } from '#domain/cluster/authority-renewal.ts';
+import { listTrustedCas, type NodeCas, type PartialNodeCas } from '#domain/cluster/ca-renewal.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type DerByCertificateName,

@@ -4,7 +4,7 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { additionalTrustedCas, type NodeCas, type RenewalState } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas, type NodeCas, type RenewalState } from '#domain/cluster/ca-renewal.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membership/certificate-names.ts';

@@ -14,14 +14,14 @@ import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { authorityFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { recordEtcdVersion } from './data-version.ts';
+import { checkEtcdBinary } from './etcd-binary.ts';
 import { type EtcdProcess, ensureEtcd, findEtcdPid } from './etcd-process.ts';
-import { checkEtcdBinary } from './etcd-program.ts';
 
 const READY_TIMEOUT_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
 const POLL_MS = 100;

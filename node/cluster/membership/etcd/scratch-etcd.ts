@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { buildCommandLine, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { buildCommitRecord } from '#consensus/etcd/write-ahead-log.ts';
-import type { NodeCas } from '#domain/cluster/authority-renewal.ts';
+import type { NodeCas } from '#domain/cluster/ca-renewal.ts';
 import {
   type AuthorityKeys,
   issueCertificates,
@@ -29,8 +29,8 @@ import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { createEtcdAdministration, createQuorumClient } from './etcd-access.ts';
+import { checkEtcdBinary, type EtcdBinary } from './etcd-binary.ts';
 import { ensureEtcd, lastEtcdLogLine, stopEtcd } from './etcd-process.ts';
-import { checkEtcdBinary, type EtcdBinary } from './etcd-program.ts';
 import { type EtcdLocation, waitForEtcd } from './local-etcd.ts';
 
 const HOST = '127.0.0.1';

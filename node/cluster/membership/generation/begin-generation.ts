@@ -13,13 +13,9 @@
 import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { decodeVerifiedEvent } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { verifySignature } from '#consensus/signing.ts';
-import {
-  additionalTrustedCas,
-  type NodeCas,
-  type PartialNodeCas,
-} from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas, type NodeCas, type PartialNodeCas } from '#domain/cluster/ca-renewal.ts';
 import {
   type AuthorityKeys,
   createNodeAuthority,
@@ -43,8 +39,8 @@ import {
   createQuorumClient,
   etcdPrefix,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import {
   createExternalQuorum,
   requireExternalSettings,
@@ -59,10 +55,10 @@ import {
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
 import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from './gather-survivors.ts';
 import { restoreSpoolClaims } from './known-spools.ts';
 import { fetchLogRecords } from './log-segments.ts';
 import { queryGeneration } from './newer-generation.ts';
+import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from './recovery-import.ts';
 
 const STOP_TIMEOUT_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 

@@ -8,7 +8,7 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
-import { additionalTrustedCas } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas } from '#domain/cluster/ca-renewal.ts';
 import {
   type AuthorityKeys,
   issueCertificates,

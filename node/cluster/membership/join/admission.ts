@@ -10,7 +10,7 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
-import { additionalTrustedCas, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas, renewalForWitness } from '#domain/cluster/ca-renewal.ts';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';

@@ -43,7 +43,7 @@ import {
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
-import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
+import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -25,8 +25,8 @@ import {
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { etcdFolder, isEtcdTrustCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import {
   decodeCertificates,

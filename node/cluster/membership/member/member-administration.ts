@@ -13,7 +13,7 @@ import { requestGeneration } from '#node/cluster/membership/generation/request-g
 import { admitMember } from '#node/cluster/membership/join/admission.ts';
 import { issueToken } from '#node/cluster/membership/join/join-token.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { type DrainState, isDrained, requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
+import { type DrainState, isDrained, requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -65,7 +65,7 @@ export function createMemberAdministration(ports: MemberAdministrationPorts): Cl
  * Removes a member permanently. Once the event is recorded, no gateway talks to it and its signatures are no longer
  * valid. The reconciler then removes its vote and its etcd user, and replaces the cluster key.
  *
- * A live gateway must be drained first (node/cluster/shadow/drain.ts). With `force`, the others instead deliver its
+ * A live gateway must be drained first (node/cluster/shadow/owner/drain.ts). With `force`, the others instead deliver its
  * messages once it stops responding.
  *
  * Rejects with ClusterError or the log's errors.

@@ -8,7 +8,7 @@ import { checkVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import { readTrimState } from '#consensus/replicated/trim-log.ts';
 import type { KeyRing } from '#consensus/signing.ts';
-import { pendingMembers, RENEWAL_STEPS } from '#domain/cluster/authority-renewal.ts';
+import { pendingMembers, RENEWAL_STEPS } from '#domain/cluster/ca-renewal.ts';
 import type { Cluster } from '#domain/cluster/cluster.ts';
 import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';

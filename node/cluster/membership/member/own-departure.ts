@@ -1,6 +1,6 @@
 /**
  * Supervises this gateway's departure from the cluster (domain/cluster/departure.ts). The `peer` process notices the
- * departure itself and hands over the messages (node/cluster/shadow/drain.ts). Once drained, the gateway removes itself
+ * departure itself and hands over the messages (node/cluster/shadow/owner/drain.ts). Once drained, the gateway removes itself
  * like any other member. If the drain stalls, it aborts and accepts mail again.
  *
  * All state is in the log and on disk, so a restart resumes the departure with a fresh one-minute timeout.
@@ -10,7 +10,7 @@ import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cl
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
-import { type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
+import { type DrainState, isDrained } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

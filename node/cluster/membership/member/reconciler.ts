@@ -39,7 +39,7 @@ import {
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { ClusterKeyRotation, type KeyRotationPorts } from './known-keys.ts';
+import { ClusterKeyRotation, type KeyRotationPorts } from './cluster-key-rotation.ts';
 import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;

@@ -1,5 +1,5 @@
 /**
- * This gateway's part in renewing the cluster's CAs after a removal (domain/cluster/authority-renewal.ts). One gateway
+ * This gateway's part in renewing the cluster's CAs after a removal (domain/cluster/ca-renewal.ts). One gateway
  * generates the new keys, under a cluster key that the removed gateway does not know, and then every member completes
  * each step.
  *
@@ -14,7 +14,7 @@ import {
   nextCaKeyVersion,
   pendingMembers,
   type RenewalCommand,
-} from '#domain/cluster/authority-renewal.ts';
+} from '#domain/cluster/ca-renewal.ts';
 import {
   CLUSTER_STREAM,
   type ClusterMemberState,
@@ -30,8 +30,8 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { certificateToPem, ensureNodeKeys } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { loadEtcdCredentials } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import {
   type EtcdLocation,
   etcdFolder,

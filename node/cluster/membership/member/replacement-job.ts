@@ -14,8 +14,8 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ObservedCluster } from './observed-cluster.ts';
 import { type ReplacementStage, replacementProgress } from './replacement-steps.ts';
-import type { ObservedCluster } from './seen-members.ts';
 
 const JOB = 'replacement';
 /** A gateway that is only restarting is back by then and can be drained. Messages without a copy exist only there. */

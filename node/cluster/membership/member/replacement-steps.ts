@@ -8,7 +8,7 @@
 
 import { type GatewayRole, isVoting } from '#domain/cluster/gateway-role.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
-import type { ObservedCluster, ObservedMember } from './seen-members.ts';
+import type { ObservedCluster, ObservedMember } from './observed-cluster.ts';
 
 /** `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `free`: the witness's seat is vacated. */
 export type ReplacementStep = 'spare' | 'token' | 'out' | 'votes' | 'free' | 'witness-token';

@@ -9,7 +9,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
@@ -22,14 +22,14 @@ import {
   etcdEndpoints,
   loadEtcdCredentials,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
 import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
+import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -49,8 +49,8 @@ import { createMemberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
 import { assertAdmittedKey, createPeerLog, openLocalLog, waitForPosition } from './member-log.ts';
 import { MembershipJobs } from './membership-jobs.ts';
+import { toObservedCluster } from './observed-cluster.ts';
 import { Reconciler } from './reconciler.ts';
-import { toObservedCluster } from './seen-members.ts';
 
 const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
 

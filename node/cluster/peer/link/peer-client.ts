@@ -12,7 +12,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { PeerCertificate } from 'node:tls';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { caServerName, nodeIdFromCertificate, parseCaBundle } from './peer-identity.ts';
 import type { RouteTarget } from './peer-route.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';

@@ -10,7 +10,7 @@ import {
   type DecipherGCM,
   randomBytes,
 } from 'node:crypto';
-import type { WeakCipher } from '#domain/policy/rule-set.ts';
+import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { type AlgorithmIdentifier, algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';

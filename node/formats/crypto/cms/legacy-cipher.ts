@@ -3,7 +3,7 @@
  * provider, so RC2 comes from node-forge, RC4 is implemented here, and DES is triple DES with three identical keys.
  */
 import { createDecipheriv } from 'node:crypto';
-import type { WeakCipher } from '#domain/policy/rule-set.ts';
+import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';

@@ -7,7 +7,7 @@
  */
 
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
-import type { WeakCipher } from '#domain/policy/rule-set.ts';
+import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error, readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';

@@ -5,7 +5,7 @@
  * throws because of the message, but errors from the source or sink propagate.
  */
 import { createHash, type Hash } from 'node:crypto';
-import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';

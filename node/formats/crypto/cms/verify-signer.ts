@@ -4,7 +4,7 @@
  * Problems are reported in this order: cannot be verified, does not match, uses a weak algorithm.
  */
 import { createHash, type KeyObject, verify } from 'node:crypto';
-import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';

@@ -16,8 +16,8 @@ import {
   randomBytes,
 } from 'node:crypto';
 import { enums } from 'openpgp';
+import type { ChunkReader } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import type { ChunkReader } from './pieces.ts';
 
 const VERSION = 2;
 const SALT_BYTES = 32;

@@ -1,8 +1,8 @@
 /** Removes the armour from an OpenPGP message, if it has any. */
 import { atob } from 'node:buffer';
 import { isArmoured, readArmour, SNIFFED_BYTES } from './armour.ts';
+import { MESSAGE_BYTES_MAX, splitIntoBlocks } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { MESSAGE_BYTES_MAX, splitIntoBlocks } from './pieces.ts';
 
 function checkSize(sizeBytes: number): void {
   if (sizeBytes > 2 * MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');

@@ -1,8 +1,8 @@
 /** Version 1 encrypted data (SEIPDv1, RFC 9580 §5.13.1) with AES: CFB mode, and a SHA-1 of the plaintext at the end. */
 import { createCipheriv, createHash, type KeyObject, randomBytes, timingSafeEqual } from 'node:crypto';
+import { BLOCK_BYTES_MAX, type ChunkReader } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
-import { BLOCK_BYTES_MAX, type ChunkReader } from './pieces.ts';
 
 const VERSION = 1;
 const BLOCK_BYTES = 16;

@@ -15,6 +15,7 @@ import {
 } from 'openpgp';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { LENIENT_CONFIG } from './algorithms.ts';
+import { ChunkReader, type Scratch } from './chunks.ts';
 import {
   type MessagePackets,
   MessageReader,
@@ -25,7 +26,6 @@ import {
 } from './message-packets.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { collectPackets, toPlainUint8Array } from './packet-list.ts';
-import { ChunkReader, type Scratch } from './pieces.ts';
 
 /** The decompression budget shared by all layers of a message. Each layer deducts what it used. */
 export interface DecompressionBudget {

@@ -1,10 +1,10 @@
 /** What an OpenPGP message reveals without a key: its recipients and how its data is protected. */
 import { concatChunks, sizeOf } from '#domain/formats/mime/text.ts';
 import { dearmour, dearmourChunks, IrregularArmourError } from './armoured-message.ts';
+import { IN_MEMORY_BYTES_MAX, type Source, toChunks } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetBodies, splitPackets } from './packet-splitter.ts';
 import { packet, TAG } from './packets.ts';
-import { IN_MEMORY_BYTES_MAX, type Source, toChunks } from './pieces.ts';
 
 const RECIPIENTS_MAX = 1_000; // As many as an SMTP envelope may have.
 const BUFFERED_CHUNKS_MAX = 10_000;

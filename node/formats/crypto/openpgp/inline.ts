@@ -4,7 +4,7 @@
  * The pieces are kept separate, so text that an attacker adds around a block never merges with decrypted or signed
  * text. A body is `whole` only if it consists of exactly one block.
  */
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { readCleartext } from './cleartext.ts';
 import { type OpenRequest, openOpenPgp } from './open.ts';
 import { verifyDetached } from './verify.ts';

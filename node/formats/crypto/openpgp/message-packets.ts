@@ -6,11 +6,11 @@
  */
 import { LiteralDataPacket } from 'openpgp';
 import { type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import type { Scratch } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { collectOctets, toPlainUint8Array } from './packet-list.ts';
 import { PacketSplitter, packetBodies } from './packet-splitter.ts';
 import { packet, TAG } from './packets.ts';
-import type { Scratch } from './pieces.ts';
 
 /** A signed message has three packets, of less than 2 KB without the data. */
 const PACKETS_MAX = 1_000;

@@ -9,7 +9,7 @@ import { createSecretKey } from 'node:crypto';
 import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import type { OpenPgpSessionKey, PrivateKeyOperations } from '../key-operations/port.ts';
 import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
@@ -20,6 +20,13 @@ import {
   publicKeyName,
 } from './algorithms.ts';
 import { decryptCfb } from './cfb-data.ts';
+import {
+  ChunkReader,
+  createMemoryScratch,
+  IN_MEMORY_BYTES_MAX,
+  type Scratch,
+  type Source,
+} from './chunks.ts';
 import { DECRYPT_CONFIG, type DecompressionBudget, decompress, parseInnerPackets } from './compressed.ts';
 import {
   ENCRYPTED_TAGS,
@@ -38,13 +45,6 @@ import {
 import { OpenPgpError } from './openpgp-error.ts';
 import { collectPackets, toPlainUint8Array } from './packet-list.ts';
 import { packet, scanPackets, TAG } from './packets.ts';
-import {
-  ChunkReader,
-  createMemoryScratch,
-  IN_MEMORY_BYTES_MAX,
-  type Scratch,
-  type Source,
-} from './pieces.ts';
 import { type FindSigners, verifySignatures } from './verify.ts';
 
 export type { DecompressionBudget } from './compressed.ts';

@@ -7,11 +7,11 @@
 import { enums } from 'openpgp';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { writeArmour } from './armour.ts';
+import { type Source, toChunks } from './chunks.ts';
 import { signedLines } from './cleartext.ts';
 import { cachedPerMinute, parseKeyCached } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, packetHeader, TAG } from './packets.ts';
-import { type Source, toChunks } from './pieces.ts';
 import {
   type ChosenSigner,
   HASHES,

@@ -6,9 +6,9 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { type AnyKeyPacket, enums } from 'openpgp';
 import type { HashName, PrivateKeyOperations } from '../key-operations/port.ts';
+import { type Source, toChunks } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
-import { type Source, toChunks } from './pieces.ts';
 import { encodeSeconds, SUBPACKET, subpacket, subpacketArea } from './subpackets.ts';
 
 /** One of our keys, with access to its private key operations. */

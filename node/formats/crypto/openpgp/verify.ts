@@ -8,13 +8,13 @@
 import { createHash, type Hash } from 'node:crypto';
 import { enums, type Key, LiteralDataPacket, PacketList, SignaturePacket } from 'openpgp';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
-import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
+import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
 import { hashName, hashStrength, isKnownHash, LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
+import { splitIntoBlocks } from './chunks.ts';
 import { CLOCK_SKEW_MS, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { toPlainUint8Array } from './packet-list.ts';
-import { splitIntoBlocks } from './pieces.ts';
 import { listBoundUserIds } from './user-ids.ts';
 
 export interface VerificationKey {

@@ -1,6 +1,6 @@
 /** Issues our CAs' CRLs (RFC 5280 §5, version 2) with a CRL number, an authority key identifier and a reason for each entry. */
 
-import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
+import type { RevokedSerial } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   bitString,
   type DerNode,

@@ -8,7 +8,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatDateField, formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
+import { carrierText } from '#domain/partners/pdf/carrier-message.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';

@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { ImportedValue } from './imported-pages.ts';
-import { PdfValueParser } from './syntax.ts';
+import { PdfValueParser } from './value-parser.ts';
 
 /** A thousand tagged pages have a few hundred thousand. */
 const OBJECTS_MAX = 500_000;

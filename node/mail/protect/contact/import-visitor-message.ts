@@ -8,7 +8,7 @@ import { confirmationNotice } from '#domain/partners/contact/notices.ts';
 import type { VisitorSubmissionHeader } from '#domain/partners/contact/visitor-submission.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
-import { visitorMessageId } from '#domain/policy/conversation-marks.ts';
+import { visitorMessageId } from '#domain/policy/planning/conversation-marks.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
 import type { BrowserMail } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import { getDomainBranding } from '#node/partners/page-kit/branding.ts';

@@ -1,5 +1,5 @@
 /**
- * Looks up user attributes in imported lists and directories (domain/users/people-list.ts,
+ * Looks up user attributes in imported lists and directories (domain/users/user-list.ts,
  * domain/users/directories.ts). On-demand lookups are limited to our own users and to the partners that the directory
  * is configured for.
  *

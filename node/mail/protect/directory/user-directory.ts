@@ -13,7 +13,7 @@ import type { ListFilter } from '#projections/directory.ts';
  * that query and resolves when it completes or times out.
  *
  * Neither fails. An unavailable directory leaves the user unknown, and the rules ensure that this never weakens
- * protection (domain/policy/plan-uncertain.ts). Implemented by `directory-cache.ts`.
+ * protection (domain/policy/planning/plan-uncertain.ts). Implemented by `directory-cache.ts`.
  */
 export interface UserDirectory {
   /** A directory counts as the list of its users. */

@@ -3,7 +3,7 @@
  *
  * A certificate is imported if it is valid for encryption; an OpenPGP key awaits an operator's review. If the source is
  * configured as trusted, both are trusted immediately and the event records why. A key in use is never replaced,
- * because only recipients without one are looked up (domain/policy/required-keys.ts).
+ * because only recipients without one are looked up (domain/policy/planning/required-keys.ts).
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';

@@ -2,9 +2,9 @@
 
 import { domainOf } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { buildNotice, reportDomain } from '#domain/mail/notice.ts';
+import { buildNotice, reportDomain } from '#domain/mail/notices/notice.ts';
 import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
-import { findNoticeSigning, type NoticeSigning } from '#domain/policy/notice-signing.ts';
+import { findNoticeSigning, type NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import type { NoticeSigning } from '#domain/policy/notice-signing.ts';
+import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import { listPublicSigners } from '#node/pki/keyring/public-signers.ts';

@@ -19,7 +19,7 @@ import {
 } from '#domain/pki/certificates/certificate.ts';
 import { type KeyEvent, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { BLANK_CERTIFICATE } from '#domain/users/erasure/redact-record.ts';
-import { listSmimeKeys, type UserEvent, userDecider, userStream } from '#domain/users/person.ts';
+import { listSmimeKeys, type UserEvent, userDecider, userStream } from '#domain/users/user.ts';
 import { revokeOpenPgpKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { CaPorts } from '#node/pki/ca/ca-ports.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';

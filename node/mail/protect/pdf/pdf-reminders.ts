@@ -7,7 +7,7 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatDay } from '#domain/partners/notices/date-format.ts';
-import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-mail.ts';
+import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-message.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   currentPassword,

@@ -23,7 +23,7 @@ import {
   type QuarantineMetadata,
   quarantineFilePath,
   releaseQuarantineEntry,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
 import { sendToMessenger } from './pdf-passwords.ts';
 import { createPdfMailings, type MailingPorts } from './pdf-reminders.ts';

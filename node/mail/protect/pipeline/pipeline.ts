@@ -15,8 +15,8 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { DecryptedMail, ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
-import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
-import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
+import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
+import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import {
   cachedSigning,
   createMailAuthentication,

@@ -24,7 +24,7 @@ import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import {
   createForgottenPasswordNotifier,
   type ForgottenPasswordPorts,
-} from '#node/mail/protect/pdf/ask-sender.ts';
+} from '#node/mail/protect/pdf/forgotten-password.ts';
 import { isPasswordProblem } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { type Branding, getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';

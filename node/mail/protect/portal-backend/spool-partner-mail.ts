@@ -3,8 +3,8 @@
 import { mkdirSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { BrowserOrigin } from '#domain/mail/verdict.ts';
-import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { BrowserOrigin } from '#domain/mail/structure/verdict.ts';
+import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';

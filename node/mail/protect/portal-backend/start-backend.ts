@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { createSystemMailWriter, type FinishSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';

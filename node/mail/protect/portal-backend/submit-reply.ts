@@ -16,7 +16,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { createMessageQuota } from '#node/partners/limits/usage-log.ts';

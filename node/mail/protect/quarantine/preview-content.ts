@@ -13,8 +13,8 @@ import {
   type MessagePreview,
   type PreviewField,
   type PreviewPart,
-} from '#domain/mail/message-preview.ts';
-import { readPartText } from '#domain/partners/pdf/mail-content.ts';
+} from '#domain/mail/quarantine/message-preview.ts';
+import { readPartText } from '#domain/partners/pdf/message-content.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
 import { FILE_BYTES_MAX } from '#node/formats/inspection/limits.ts';
 import type { MailContent } from '../pipeline/content/content.ts';

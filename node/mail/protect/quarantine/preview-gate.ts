@@ -6,7 +6,7 @@
 
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
 import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';

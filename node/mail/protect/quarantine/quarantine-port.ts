@@ -1,6 +1,6 @@
 /** The calls that `web` makes to `protect` about quarantined, spooled and archived messages. */
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
 import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';

@@ -1,5 +1,5 @@
 /**
- * Serves the outline (domain/mail/mail-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
+ * Serves the outline (domain/mail/quarantine/mail-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
  * one at a time in a dedicated worker, because they may have been quarantined for crashing workers. Content leaves this process
  * only through preview-gate.ts. The same socket serves the calls in spool-commands.ts and archive-calls.ts.
  *
@@ -9,12 +9,12 @@
 
 import { existsSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { isHoldId, quarantineFilePath } from '#node/storage/spool/hold-folder.ts';
+import { isHoldId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';

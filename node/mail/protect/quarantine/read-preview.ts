@@ -1,7 +1,7 @@
 /** The worker's job for a preview: opens a quarantined message, and decrypts it as the pipeline would. No key is learned from it. */
 import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { ParsedMail } from '#domain/mail/stages.ts';
 import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

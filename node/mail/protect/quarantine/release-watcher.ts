@@ -8,8 +8,8 @@
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { directClaim } from '#domain/mail/author.ts';
-import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/encryption.ts';
 import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
+import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/steps/encryption.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -25,7 +25,7 @@ import {
   type ReleaseRequest,
   readReleaseRequest,
   releaseQuarantineEntry,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';

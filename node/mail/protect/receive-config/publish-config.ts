@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
+import { ruleOnlyRecipients } from '#domain/policy/analysis/rule-only-recipients.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import type { RecipientPolicyFile } from '#node/mail/receive/recipient-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

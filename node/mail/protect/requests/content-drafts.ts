@@ -1,8 +1,8 @@
 /** The draft rule sets with content conditions, which the workers evaluate for the decision records. */
 
-import { flattenConditions } from '#domain/policy/condition.ts';
-import { isEnabled } from '#domain/policy/rule.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { flattenConditions } from '#domain/policy/conditions/condition.ts';
+import { isEnabled } from '#domain/policy/rules/rule.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { PolicyProjection } from '#projections/policy.ts';
 import type { MainPort } from '../pipeline/contracts/requests.ts';

@@ -9,7 +9,7 @@ import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { capabilitiesInUse, mandatoryProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
 import { type FailedLookup, type SignMethod, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import { joinReasons, reason } from '#domain/policy/reasons.ts';
-import { type DelegationState, resolveDelegates } from '#domain/users/deputy.ts';
+import { type DelegationState, resolveDelegates } from '#domain/users/delegation.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';

@@ -4,11 +4,11 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, findExternalSender, type LocalUsers, resolveAuthor } from '#domain/mail/author.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
-import { MARK } from '#domain/policy/conversation-marks.ts';
-import { referencedFields } from '#domain/policy/decision-record.ts';
 import type { PublicSigners, SignMethod, UserFacts } from '#domain/policy/facts.ts';
+import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { referencedFields } from '#domain/policy/planning/decision-record.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type DocumentPort, readerUnavailable } from '#node/formats/inspection/port.ts';
 import {
   createTenantUserFilter,

@@ -9,9 +9,9 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { createProgressClient } from '#node/cluster/shadow/progress-client.ts';
-import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
+import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
+import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

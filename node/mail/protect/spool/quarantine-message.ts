@@ -7,14 +7,14 @@
 
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import { damagedHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { damagedHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/quarantine-folder.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { extractNotices } from '#node/cluster/shadow/progress.ts';
+import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { extractNotices } from '#node/cluster/shadow/protocol/progress.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -15,7 +15,7 @@ import {
   type SystemQueuePorts,
   writeSystemEntries,
 } from '#node/storage/queue/queue-writer.ts';
-import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';

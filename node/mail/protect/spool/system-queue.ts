@@ -5,8 +5,8 @@
  * other message (ADR 0035). If that fails, they are queued without a copy.
  */
 
-import { createProgressClient } from '#node/cluster/shadow/progress-client.ts';
-import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
+import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import {
   isNamedAfterMessage,
   packSystemMail,

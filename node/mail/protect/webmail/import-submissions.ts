@@ -20,7 +20,7 @@ import {
   type SubmissionHeader,
 } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import { importVisitorMessage } from '#node/mail/protect/contact/import-visitor-message.ts';
 import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import {

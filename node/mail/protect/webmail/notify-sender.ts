@@ -4,7 +4,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { reportDomain } from '#domain/mail/notice.ts';
+import { reportDomain } from '#domain/mail/notices/notice.ts';
 import {
   type AccessResult,
   combinedResult,

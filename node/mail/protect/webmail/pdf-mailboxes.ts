@@ -5,7 +5,7 @@ import { openLink, type PdfLink } from '#node/partners/pdf-passwords/link-token.
 import { ASK_PDF_SENDER, MAY_REPLY_TO_PDF } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/ask-sender.ts';
+import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/forgotten-password.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 interface Ports extends Pick<ProtectContext, 'models' | 'nowMs'> {

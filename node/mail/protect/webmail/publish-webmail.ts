@@ -9,7 +9,7 @@ import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import { getSignInMethods } from '#domain/policy/actions.ts';
-import { isEnforced } from '#domain/policy/rule.ts';
+import { isEnforced } from '#domain/policy/rules/rule.ts';
 import {
   getDomainBranding,
   getDomainTemplate,

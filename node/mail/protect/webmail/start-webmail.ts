@@ -1,6 +1,6 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
-import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
 import { createContactCodes } from '#node/mail/protect/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/contact/upload-links.ts';
 import { createMessageAdmission, openPass } from '#node/mail/protect/contact/visitor-passes.ts';

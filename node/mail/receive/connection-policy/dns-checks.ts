@@ -9,7 +9,7 @@ import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import type { DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
-import { parseHost } from '#node/platform/config/written-settings.ts';
+import { parseHost } from '#node/platform/config/address-syntax.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { ipv6Groups, isHostName } from './client-address.ts';

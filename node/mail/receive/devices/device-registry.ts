@@ -7,7 +7,7 @@ import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
 import { createPeerMatcher, type PeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
-import { isRange } from '#node/platform/config/written-settings.ts';
+import { isRange } from '#node/platform/config/address-syntax.ts';
 import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { setClientCas } from './client-certificate.ts';

@@ -1,6 +1,6 @@
 /** Queues a message's follow-ups once it is delivered, such as the notification to a mailbox owner. */
 
-import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
+import type { ProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';

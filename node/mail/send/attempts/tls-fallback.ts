@@ -1,6 +1,6 @@
 /** Decides when a recipient whose message is bound to verified TLS goes back to `protect` for the rule's next method. */
 
-import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
+import type { ProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type FallbackRequest, fallbackId } from '#node/storage/queue/tls-fallback.ts';

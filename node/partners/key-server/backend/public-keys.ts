@@ -21,8 +21,8 @@ import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { formatKeyDocument } from '#node/pki/discovery/locations.ts';
 import { toOwnCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { EnrolledUser } from '#projections/users.ts';
 import { toPublishedKey } from './key-excerpt.ts';
 import { createPublishedCas } from './published-authorities.ts';
 

@@ -5,7 +5,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { PublishedCa, PublishedCas } from '#node/partners/key-server/lookup/port.ts';
-import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-authority.ts';
+import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-ca.ts';
 import type { ActiveAuthority } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

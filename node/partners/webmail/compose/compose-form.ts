@@ -1,7 +1,7 @@
 /** The contents of the compose form and of a draft. Drafts are a storage format, so fields may only be added. */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { forwardSubject, replySubject } from '#domain/mail/reply-subject.ts';
+import { forwardSubject, replySubject } from '#domain/mail/headers/reply-subject.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { otherRecipients, replyRecipients } from './contacts.ts';
 

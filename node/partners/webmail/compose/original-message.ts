@@ -7,7 +7,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { parseTextLines } from '#domain/kernel/text/text-lines.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { readPartText } from '#domain/partners/pdf/mail-content.ts';
+import { readPartText } from '#domain/partners/pdf/message-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { extensionForType } from '#node/formats/pdf/attach.ts';

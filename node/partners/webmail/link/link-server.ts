@@ -34,7 +34,7 @@ import { isReadableBy, keyPrefix } from '#node/partners/webmail/store/mailbox-ro
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { hostCertificatesSchema } from '#node/pki/tls/host-certificates.ts';
-import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import type { TlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { HostStore } from './host-store.ts';
 import type { Pairing, PairingResult } from './pairing.ts';

@@ -10,7 +10,7 @@ import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:
 import { join } from 'node:path';
 import { z } from 'zod';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 

@@ -7,7 +7,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { isAlreadyUnpacked, unpackWinmail } from '#domain/formats/tnef/unpack-mail.ts';
+import { isAlreadyUnpacked, unpackWinmail } from '#domain/formats/tnef/unpack-winmail.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { parseTextLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
 import {
@@ -15,7 +15,7 @@ import {
   findPartByCid,
   type MessageContent,
   readPartText,
-} from '#domain/partners/pdf/mail-content.ts';
+} from '#domain/partners/pdf/message-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type AttachedFile, collectAttachedFiles } from '#node/formats/pdf/attach.ts';

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
 import { contactDetailsSchema } from '#domain/partners/notices/contact-details.ts';
-import { isTimeZone } from '#domain/policy/local-time.ts';
+import { isTimeZone } from '#domain/policy/conditions/local-time.ts';
 
 const brandingSchema = z.object({
   organisation: z.string().max(2000),

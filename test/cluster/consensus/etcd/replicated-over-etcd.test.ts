@@ -3,7 +3,7 @@
  *
  * @story
  */
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
 import { ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';

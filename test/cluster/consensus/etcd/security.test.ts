@@ -19,7 +19,7 @@ import {
 } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers, PREFIX } from '../../../support/consensus/etcd/etcd-members.ts';
-import { EtcdTestCa } from '../../../support/consensus/etcd/test-authority.ts';
+import { EtcdTestCa } from '../../../support/consensus/etcd/test-ca.ts';
 import { until } from '../../../support/gateway/until.ts';
 
 const value = Buffer.from('v');

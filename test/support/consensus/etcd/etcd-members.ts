@@ -21,7 +21,7 @@ import { ROOT_USER } from '#consensus/etcd/gateway-access.ts';
 import { parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { freePort } from '../../free-port.ts';
 import { until } from '../../gateway/until.ts';
-import { EtcdTestCa } from './test-authority.ts';
+import { EtcdTestCa } from './test-ca.ts';
 
 const READY_MS = 60_000; // Allows for two busy cores; a second is enough on idle ones.
 const STARTS_MAX = 3; // Another test may take a free port between choosing and using it.

@@ -8,7 +8,7 @@ import { encodeRecord } from '#consensus/event-codec.ts';
 import type { Position } from '#consensus/event-log.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedEventLog, type ReplicatedLogOptions } from '#consensus/replicated/replicated-event-log.ts';
 import { createSigner, type KeyRing, type Signer } from '#consensus/signing.ts';
 import { until } from '../../gateway/until.ts';

@@ -4,7 +4,7 @@
  */
 import type { ExpectedVersion, LogError, NewEvent } from '#consensus/event-log.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { FakeQuorum } from '../fake-quorum.ts';
 import { type FaultRates, NO_FAULTS, type QuorumFaults, randomFaults } from '../quorum-faults.ts';
 import { CLUSTER } from '../scratch-log.ts';

@@ -10,7 +10,7 @@ import {
 import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { NOW, type TestCertificate } from '../formats/crypto/x509/made-certificate.ts';
+import { NOW, type TestCertificate } from '../formats/crypto/x509/build-certificate.ts';
 import { ccadbReport } from './root-lists.ts';
 
 export function toRootList(...roots: (TestCertificate & { readonly distrustAfter?: number })[]): RootList {

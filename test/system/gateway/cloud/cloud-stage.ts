@@ -7,8 +7,8 @@ import { publishRules } from '../../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../../support/gateway/run-gateway.ts';
 import { until } from '../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsCa, tlsCa } from '../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../support/node/mail/receive/raw-smtp-client.ts';
+import { type TlsCa, tlsCa } from '../../../support/node/mail/receive/tls-ca.ts';
 import { untilStartTls } from '../starttls-ready.ts';
 import { type ExchangeOnline, exchangeOnline, type Tenant } from './exchange-online.ts';
 

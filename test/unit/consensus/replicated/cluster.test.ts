@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { encodeMeta, META } from '#consensus/replicated/quorum-keys.ts';
 import type { KeyRing } from '#consensus/signing.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';

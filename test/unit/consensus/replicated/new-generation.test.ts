@@ -1,7 +1,7 @@
 /** A gateway follows a new generation only if its own log is a prefix of the new history. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
 import {
   eventually,

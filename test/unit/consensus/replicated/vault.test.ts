@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { VaultStore } from '#consensus/local-log.ts';
-import { initialiseLog } from '#consensus/replicated/form-log.ts';
+import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedVault } from '#consensus/replicated/replicated-vault.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
 import { randomFaults } from '../../../support/consensus/quorum-faults.ts';

@@ -3,8 +3,8 @@ import { it } from 'node:test';
 import { firstValue, parseHeader } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { addConversationReference, parseConversationReference } from '#domain/mail/conversation-reference.ts';
-import { applyEdits } from '#domain/mail/rewrite.ts';
-import { MARK } from '#domain/policy/conversation-marks.ts';
+import { applyEdits } from '#domain/mail/headers/rewrite.ts';
+import { MARK } from '#domain/policy/planning/conversation-marks.ts';
 
 function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
   const bytes = Buffer.from(`${fields}\nSubject: Results\n\n`.replaceAll('\n', '\r\n'));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
-import { findBrowserOrigin } from '#domain/mail/verdict.ts';
+import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 
 const session: SessionInfo = {
   sessionId: 's',

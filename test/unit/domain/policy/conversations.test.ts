@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { conversationFacts, isConfidential, MARK } from '#domain/policy/conversation-marks.ts';
-import { lacksConversationRule, withConversationRule } from '#domain/policy/conversation-rule.ts';
-import { decide } from '#domain/policy/decide.ts';
-import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { conversationFacts, isConfidential, MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import {
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
-import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
+import { lacksConversationRule, withConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 
 const mail: MailFacts = {
   zone: 'inside',

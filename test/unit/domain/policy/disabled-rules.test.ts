@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { findLogFormat } from '#domain/kernel/log-format.ts';
-import { chooseRule, compileRuleSet } from '#domain/policy/compile.ts';
-import { coverageGaps } from '#domain/policy/coverage.ts';
-import { explainRules } from '#domain/policy/explain.ts';
+import { explainRules } from '#domain/policy/analysis/explain.ts';
+import { ruleOnlyRecipients } from '#domain/policy/analysis/rule-only-recipients.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { copyRecipients } from '#domain/policy/referenced-addresses.ts';
-import type { Rule } from '#domain/policy/rule.ts';
-import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import { chooseRule, compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { coverageGaps } from '#domain/policy/rules/coverage.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { copyRecipients } from '#domain/policy/steps/referenced-addresses.ts';
 
 const rule = (name: string, more: Partial<Rule> = {}): Rule => ({
   name,

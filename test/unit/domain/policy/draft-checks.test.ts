@@ -1,8 +1,8 @@
 /** The errors and warnings for a draft rule set. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ruleProblems, ruleWarnings } from './facts.ts';
 
 const clear = [{ do: 'nothing' }];

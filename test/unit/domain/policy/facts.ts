@@ -1,9 +1,9 @@
 /** Facts for rule tests: a message from alice@example.org to a partner who has every kind of key. */
 import assert from 'node:assert/strict';
-import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/plan.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 
 export const mail: MailFacts = {
   zone: 'inside',

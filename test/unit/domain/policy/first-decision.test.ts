@@ -1,9 +1,9 @@
 /** A message that is decided again never gets less protection than at first. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { decide } from '#domain/policy/decide.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
-import { encryptedCopies, missingKeyNotes } from '#domain/policy/plan-first-decision.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import { encryptedCopies, missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { toFirstDecision } from '#node/mail/protect/pipeline/plan/first-decisions.ts';
 import { compileRules, mail, partner } from './facts.ts';

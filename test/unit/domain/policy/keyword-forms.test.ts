@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findCommandCandidates, removeCommands } from '#domain/formats/mime/subject.ts';
-import { commandWarnings } from '#domain/policy/key-commands.ts';
-import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
-import { commandFacts } from '#domain/policy/subject-commands.ts';
+import { commandWarnings } from '#domain/policy/commands/key-commands.ts';
+import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { seededRandom } from '../../../support/fault/seeded-random.ts';
 
 const COMMANDS = {

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { needsDetectedTypes } from '#domain/policy/detected-types.ts';
 import type { AttachmentFacts, DetectedFile } from '#domain/policy/facts.ts';
-import { planUnderUncertainty } from '#domain/policy/plan-uncertain.ts';
-import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
+import { planUnderUncertainty } from '#domain/policy/planning/plan-uncertain.ts';
+import { needsDetectedTypes } from '#domain/policy/rules/detected-types.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { compileRules, mail, partner } from './facts.ts';
 
 const FRAGMENT = { name: '', type: 'message/partial', isOpaque: true };

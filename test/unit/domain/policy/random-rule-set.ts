@@ -3,10 +3,10 @@
  * kinds are included automatically, because their values are derived from their editor field.
  */
 import * as fc from 'fast-check';
-import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import type { ConditionField } from '#domain/policy/condition-kind.ts';
+import { CONDITION_KINDS } from '#domain/policy/conditions/condition.ts';
+import type { ConditionField } from '#domain/policy/conditions/condition-kind.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { MEETING_FORMS } from '#domain/policy/meeting-requests.ts';
+import { MEETING_FORMS } from '#domain/policy/rules/meeting-requests.ts';
 import { mail, partner } from './facts.ts';
 
 const NAMES = {

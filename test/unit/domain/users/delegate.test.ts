@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Delegation, delegationDecider, formsCycle, resolveDelegates } from '#domain/users/deputy.ts';
+import {
+  type Delegation,
+  delegationDecider,
+  formsCycle,
+  resolveDelegates,
+} from '#domain/users/delegation.ts';
 import { specification } from '../specification.ts';
 
 const day = 86_400_000;

@@ -46,7 +46,7 @@ const PRIMITIVES: readonly Primitive[] = [
     examples: ["text.replaceAll('<', '&lt;')", "{ '<': '&lt;' }"],
     allowed: [
       'domain/kernel/text/escape-html.ts',
-      'domain/mail/html-disarm.ts', // Keeps character references, so that disarming twice changes nothing.
+      'domain/mail/disarm/html-disarm.ts', // Keeps character references, so that disarming twice changes nothing.
     ],
   },
   {
@@ -57,13 +57,13 @@ const PRIMITIVES: readonly Primitive[] = [
       // Watchdogs, heartbeats and leases: they must fire on time, even if the previous run hangs.
       'consensus/etcd/etcd-watch.ts',
       'node/cluster/membership/member/member-cluster.ts',
-      'node/cluster/shadow/holder-notifier.ts',
+      'node/cluster/shadow/owner/holder-notifier.ts',
       'node/formats/inspection/document-child.ts',
       'node/formats/render/chromium.ts',
       'node/partners/webmail/front-end-supervisor.ts',
       'node/partners/webmail/sessions.ts',
       'node/platform/ipc/heartbeat.ts',
-      'node/platform/ipc/own-socket.ts',
+      'node/platform/ipc/unix-listener.ts',
       // An exception is a bug, and must end the process.
       'node/admin/cli/demo-pair/session.ts',
       'node/cluster/membership/member/external-etcd-jobs.ts',
@@ -75,7 +75,7 @@ const PRIMITIVES: readonly Primitive[] = [
       'node/pki/hsm/process/start.ts',
       // They must not keep the process or thread alive.
       'node/admin/features/access/operators/session-outbox.ts',
-      'node/cluster/shadow/copy-folder.ts',
+      'node/cluster/shadow/holder/copy-folder.ts',
       'node/platform/clock/clock-watch.ts',
       'node/platform/levels/log-level.ts',
       'node/platform/service-address/virtual-listeners.ts',

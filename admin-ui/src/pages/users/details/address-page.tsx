@@ -20,9 +20,9 @@ import { PhoneNumbersTable } from '#ui/pages/webmail/phone-numbers.tsx';
 import { DelegatesTable } from '../delegates-page.tsx';
 import { UserDialog, type UserTask, useUserActions } from '../user-dialogs.tsx';
 import { UserState } from '../user-state.tsx';
-import { DirectoryAttributes } from './directory-facts.tsx';
+import { DirectoryAttributes } from './directory-attributes.tsx';
 import { LanguageCard } from './language-card.tsx';
-import { NameResolver } from './located.tsx';
+import { NameResolver } from './name-resolver.tsx';
 import { ActivitySections, KeysSection } from './sections.tsx';
 
 export function AddressPage() {

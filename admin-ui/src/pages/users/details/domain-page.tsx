@@ -18,7 +18,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, DataListEntry, Hint, StatusBadge } from '#ui/components/text.tsx';
 import { DomainDialog, type DomainTask, domainColumns } from '../domain-settings.tsx';
 import { DomainDelivery } from './domain-delivery.tsx';
-import { NameResolver } from './located.tsx';
+import { NameResolver } from './name-resolver.tsx';
 import { ActivitySections, KeysSection } from './sections.tsx';
 
 const route = getRouteApi('/domains/$domain');

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { TOTP_STEP_MS } from '#node/platform/auth/totp.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LocalStore } from './local-store.ts';

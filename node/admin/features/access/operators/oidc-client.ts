@@ -8,7 +8,7 @@
 import type { Configuration } from 'openid-client';
 import type { Grant } from '#domain/admin/operators/provider-grant.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import {
   hasOverage,
   hasUserInfo,

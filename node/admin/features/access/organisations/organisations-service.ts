@@ -1,8 +1,8 @@
 /** Reads organisations from the read models and changes them through their deciders. */
 
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { copyRecipients } from '#domain/policy/referenced-addresses.ts';
-import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
+import { ruleSetDecider, ruleSetStream } from '#domain/policy/rules/rule-set-record.ts';
+import { copyRecipients } from '#domain/policy/steps/referenced-addresses.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import {
   ALL_ORGANISATIONS,
   listOrganisationDecider,

@@ -21,11 +21,11 @@ import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerStream } from '#domain/pki/partners/partner.ts';
-import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
-import { delegationStream } from '#domain/users/deputy.ts';
+import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rules/rule-set-record.ts';
+import { delegationStream } from '#domain/users/delegation.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainStream } from '#domain/users/mail-domain.ts';
-import { userStream } from '#domain/users/person.ts';
+import { userStream } from '#domain/users/user.ts';
 import {
   findCertificate,
   fingerprintFromId,

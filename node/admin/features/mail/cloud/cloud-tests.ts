@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { findReplyHint, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
+import { buildNotice } from '#domain/mail/notices/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -59,7 +59,7 @@ interface RenderedMessage {
   readonly technology: 'smime' | 'openpgp' | null;
   readonly encryption: 'opened' | 'not-opened' | 'none';
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
-  /** Why the signature is not valid, as a code from domain/mail/verdict.ts. */
+  /** Why the signature is not valid, as a code from domain/mail/structure/verdict.ts. */
   readonly problem: string | null;
   readonly signerAddress: string;
   readonly signerIssuer: string;

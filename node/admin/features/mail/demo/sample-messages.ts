@@ -3,7 +3,7 @@ import {
   DEMO_PATIENT_DOMAIN,
   DEMO_PDF_RECIPIENT,
   DEMO_WEBMAIL_RECIPIENT,
-} from '#domain/policy/demo-rules.ts';
+} from '#domain/policy/templates/demo-rules.ts';
 import {
   DEMO_PARTNER,
   DEMO_PARTNER_NAME,

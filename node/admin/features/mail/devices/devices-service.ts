@@ -21,7 +21,7 @@ import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts'
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { createVerifier } from '#node/platform/auth/scram.ts';
-import { isRange } from '#node/platform/config/written-settings.ts';
+import { isRange } from '#node/platform/config/address-syntax.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { publicName } from '#node/platform/service-address/gateway-names.ts';
 

@@ -3,9 +3,9 @@
  *
  * Apart from the names of monitor rules, all labels come from fixed lists, so no address ends up in a counter or in these log entries.
  */
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { getDirection } from '#domain/policy/facts.ts';
-import { monitorMatches } from '#domain/policy/monitor-rules.ts';
+import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';

@@ -7,7 +7,7 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalRecords } from '#node/admin/features/policy/records/record-reader.ts';
-import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
+import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { readInactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
 import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -1,6 +1,6 @@
 /** A message's direction, and its protection between the organisation and the outside world. Pure. */
 
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { hasStep, isDecryptRequest, isEncryptedBySender, isSecondPass } from './explain-outcome.ts';
 import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
 import { classifyProtection } from './trace-terms.ts';

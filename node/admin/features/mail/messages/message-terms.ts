@@ -1,6 +1,6 @@
 /** The search terms of a message. Pure. */
 
-import { monitorMatches } from '#domain/policy/monitor-rules.ts';
+import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { buildTrace } from './build-trace.ts';

@@ -2,7 +2,7 @@
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { WebPort } from '#node/cluster/peer/web-routes.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';

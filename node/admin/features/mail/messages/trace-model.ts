@@ -4,7 +4,7 @@
  * It contains addresses, rules, reasons and server replies, but never a subject or body.
  */
 
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';

@@ -6,7 +6,7 @@
  * Repeating events are bounded: the message's latest records are kept, plus the latest one for each recipient.
  */
 
-import { isTlsCause } from '#domain/policy/verified-tls.ts';
+import { isTlsCause } from '#domain/policy/steps/verified-tls.ts';
 import { attemptOutcome } from './delivery-attempts.ts';
 import type {
   DecisionRecord,

@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
 import { isNoticeTraceId, NOTICE_PURPOSES } from '#node/storage/trace/notice-trace.ts';

@@ -19,7 +19,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/peer-proxy-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumCommandResults } from '#node/storage/queue/queue-command.ts';
 import {

@@ -10,9 +10,9 @@ import {
   type MessageAction,
   mailStream,
   messageActionsDecider,
-} from '#domain/mail/mail-acts.ts';
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+} from '#domain/mail/message-actions.ts';
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
@@ -36,7 +36,7 @@ import {
   isHoldId,
   type ReleaseRequest,
   requestRelease,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { findQuarantineRow, listQuarantineRows, undeliverableRows } from './quarantined-messages.ts';

@@ -1,7 +1,7 @@
 /** Previews of quarantined messages. The gateway that has a message records its preview. */
 
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';

@@ -11,7 +11,7 @@ import {
   QUARANTINE_DIGEST_STREAM,
   quarantineDigestDecider,
   type WallTime,
-} from '#domain/mail/held-digest.ts';
+} from '#domain/mail/quarantine/quarantine-digest.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -1,15 +1,19 @@
 /** Lists and filters quarantined messages for the admin server. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeQuarantineFinding } from '#domain/mail/held-finding.ts';
-import { getQuarantineKind, QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
+import { describeQuarantineFinding } from '#domain/mail/quarantine/quarantine-finding.ts';
+import { getQuarantineKind, QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { QUEUE_FILE_SUFFIX } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { findQuarantineEntry, isDamaged, listQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
+import {
+  findQuarantineEntry,
+  isDamaged,
+  listQuarantineEntries,
+} from '#node/storage/spool/quarantine-folder.ts';
 import { mergePages, type NamedList, pageAfterCursor, quarantineCursor } from './pagination.ts';
 import type { CursorRequest, QuarantineList, QuarantineQuery, QuarantineRow } from './queue-types.ts';
 import { pendingRecipients } from './queued-messages.ts';

@@ -6,9 +6,9 @@
  */
 
 import { z } from 'zod';
-import { QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
+import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { definePeerRequest, peerMessageCode } from '#node/admin/server/api/gateway-requests.ts';
 import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';

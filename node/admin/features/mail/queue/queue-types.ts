@@ -1,8 +1,9 @@
 /** Queued and quarantined messages in the admin API. */
-import type { DigestSettings } from '#domain/mail/held-digest.ts';
-import type { QuarantineKind } from '#domain/mail/held-kind.ts';
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
+
+import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
+import type { DigestSettings } from '#domain/mail/quarantine/quarantine-digest.ts';
+import type { QuarantineKind } from '#domain/mail/quarantine/quarantine-kind.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { RouteExplanation } from '#node/mail/routing/explain-route.ts';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { failureCause } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
+import { isBeingReleased } from '#node/storage/spool/quarantine-folder.ts';
 import { findQuarantineRow, listQuarantineRows } from './quarantined-messages.ts';
 import type { QuarantineRow, ReleaseOutcome } from './queue-types.ts';
 

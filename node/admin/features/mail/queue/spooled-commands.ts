@@ -15,7 +15,7 @@ import {
   deleteQuarantineEntry,
   isBeingReleased,
   requestRelease,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { DomainActionRequest } from './queue-types.ts';
 import { createAddressMatcher, pendingRecipients } from './queued-messages.ts';

@@ -10,7 +10,7 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { listQuarantineEntries, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { listQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import {
   parseSpoolFileName,
   spooledAtMs,

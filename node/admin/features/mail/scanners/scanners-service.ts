@@ -1,6 +1,6 @@
 /** The state of this gateway's virus scanners, as its `fetch` process knows it. */
 
-import { usesScan } from '#domain/policy/scan-coverage.ts';
+import { usesScan } from '#domain/policy/rules/scan-coverage.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

@@ -1,5 +1,5 @@
 /** Chooses the gateway that sends the cluster-wide alerts. */
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 
 /**

@@ -2,7 +2,7 @@
 import { formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { formatAlertSummary } from '#node/admin/server/api/alert-source.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';

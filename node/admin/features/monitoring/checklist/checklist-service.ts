@@ -15,7 +15,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   type ChecklistProblem,
   checklistProblems,

@@ -14,16 +14,16 @@ import {
 import { hostKey } from '#domain/admin/system/shared-certificates.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { findIssuerForAddress } from '#domain/pki/certificates/external-issuers.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { hasPublicRoot } from '#node/platform/fetch/public-cas.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

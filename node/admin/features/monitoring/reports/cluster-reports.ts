@@ -8,7 +8,7 @@ import { createFlowQuery, type FlowRange } from '#node/admin/features/mail/messa
 import { type PeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';

@@ -1,6 +1,6 @@
 /** Calendar months, written as `2026-12`, in a time zone. */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { dayStartMs, localDate, zonedClock } from '#domain/policy/local-time.ts';
+import { dayStartMs, localDate, zonedClock } from '#domain/policy/conditions/local-time.ts';
 
 export const toMonth = (atMs: number, zone: string): string => localDate(atMs, zone).slice(0, 7);
 

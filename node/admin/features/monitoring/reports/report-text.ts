@@ -2,7 +2,7 @@
 import type { Language } from '#domain/kernel/language.ts';
 import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { localDate } from '#domain/policy/local-time.ts';
+import { localDate } from '#domain/policy/conditions/local-time.ts';
 import { percentEncrypted, REPORT_DIRECTIONS, REPORT_METHODS } from './report-methods.ts';
 import type { MonthlyReport } from './reports-types.ts';
 

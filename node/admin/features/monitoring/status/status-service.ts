@@ -9,8 +9,8 @@ import { directoryProblems } from '#node/admin/features/users/directory-sync/dir
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
-import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import {
   isProcessEnabled,
@@ -28,7 +28,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { isDamaged, listQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
+import { isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';

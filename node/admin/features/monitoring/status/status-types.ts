@@ -5,7 +5,7 @@ import type { LimitRow } from '#node/admin/features/mail/connection-rules/connec
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
+import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { ExpiryRow } from '#node/pki/ca/expiries.ts';

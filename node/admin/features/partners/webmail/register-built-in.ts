@@ -31,7 +31,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
 import { findOnlyCopyProblem, isResponding } from './only-copy.ts';
-import { createServerCredentials } from './server-facts.ts';
+import { createServerCredentials } from './server-credentials.ts';
 
 type Deps = ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> };
 

@@ -46,7 +46,7 @@ import { currentPasswordForm } from '#node/partners/webmail-accounts/server-feat
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { currentAccounts } from '#projections/webmail-owners.ts';
 import { isResponding, requireOtherCopy } from './only-copy.ts';
-import { createServerCredentials } from './server-facts.ts';
+import { createServerCredentials } from './server-credentials.ts';
 
 export interface WebmailServerRow {
   readonly name: string;

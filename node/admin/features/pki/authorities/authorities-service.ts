@@ -1,7 +1,7 @@
 /** Our own CAs, from the read models and the event log. In field names, `list` is the CRL, and a key that is `away` is kept offline. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type CaPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
+import { type CaPurpose, crlEntries } from '#domain/pki/certificates/certificate-authority.ts';
 import { type CaRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
@@ -30,7 +30,7 @@ import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';

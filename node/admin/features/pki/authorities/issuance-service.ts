@@ -17,7 +17,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, refusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { usersToReissue } from '#projections/reissue-work.ts';
 

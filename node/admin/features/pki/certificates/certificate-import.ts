@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {

@@ -22,7 +22,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { type ExpiryRow, isAutoRenewed, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
-import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
+import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';

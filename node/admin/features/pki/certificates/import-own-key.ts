@@ -17,7 +17,7 @@ import {
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
 import { type SealedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';

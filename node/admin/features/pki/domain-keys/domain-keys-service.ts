@@ -1,7 +1,7 @@
 /** Domain keys, which are recorded like the keys of a user with the RFC 3183 name. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { fingerprintFromId } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { loadOpenPgpKeys } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';

@@ -10,7 +10,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   hasSealedCopy,
   isImported,

@@ -1,5 +1,5 @@
 /** Testing a draft on past messages shows which of them match it, so a new condition on subjects or content can reveal their text. */
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 

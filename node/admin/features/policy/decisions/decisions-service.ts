@@ -4,9 +4,9 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { parseDecision } from '#domain/policy/decision-record.ts';
-import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/monitor-rules.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { parseDecision } from '#domain/policy/planning/decision-record.ts';
+import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/planning/monitor-rules.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { type RuleHitCount, repeatedHits } from '#node/admin/features/mail/messages/rule-hits.ts';

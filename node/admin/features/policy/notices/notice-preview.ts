@@ -1,7 +1,7 @@
 /** Renders a notice for a sample message, with the same code as real notices and from templates that need not be saved. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { sampleNotice } from '#domain/mail/notice-samples.ts';
+import { sampleNotice } from '#domain/mail/notices/notice-samples.ts';
 import { renderNotice } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
 import {

@@ -1,9 +1,9 @@
 /** Describes and ranks how another rule set would change a past decision for one recipient. Pure. */
 
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import { needsScan } from '#domain/policy/plan-scan.ts';
-import { PROTECTION_LEVEL, protectionLevel } from '#domain/policy/protection-order.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { needsScan } from '#domain/policy/planning/plan-scan.ts';
+import { PROTECTION_LEVEL, protectionLevel } from '#domain/policy/planning/protection-order.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 

@@ -3,7 +3,7 @@
  * test a draft against the newest ones, and delete those of erased addresses. Records are decrypted only here.
  */
 
-import { parseDecision } from '#domain/policy/decision-record.ts';
+import { parseDecision } from '#domain/policy/planning/decision-record.ts';
 import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { createWebKeysClient } from '#node/pki/keys/client.ts';

@@ -3,16 +3,16 @@
  * both the record and the message's trace. Pure.
  */
 
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { type DecisionView, decide, singleRecipientView } from '#domain/policy/decide.ts';
-import type { DecisionRecord } from '#domain/policy/decision-record.ts';
-import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
+import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
 import { getDirection, type RecipientFacts, USER_UNKNOWN } from '#domain/policy/facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { effectiveFacts } from '#domain/policy/plan-commands.ts';
+import { type DecisionView, decide, singleRecipientView } from '#domain/policy/planning/decide.ts';
+import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { effectiveFacts } from '#domain/policy/planning/plan-commands.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** A recipient's decision as shown in the trace. */

@@ -4,23 +4,23 @@
  * rule vocabulary when it was written; `past` names rules that a release from quarantine skips.
  */
 
-import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
-import { type DecisionView, decide, singleRecipientView } from '#domain/policy/decide.ts';
-import { type DecisionRecord, parseDecision } from '#domain/policy/decision-record.ts';
-import { needsDecryptedTypes, needsDetectedTypes } from '#domain/policy/detected-types.ts';
-import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { type DecisionView, decide, singleRecipientView } from '#domain/policy/planning/decide.ts';
+import { type DecisionRecord, parseDecision } from '#domain/policy/planning/decision-record.ts';
+import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { requiredSearches } from '#domain/policy/planning/required-content.ts';
+import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
 import { NotRecorded } from '#domain/policy/recorded-facts.ts';
-import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
-import { requiredSearches } from '#domain/policy/required-content.ts';
-import { requiredKeys } from '#domain/policy/required-keys.ts';
-import { isEnabled } from '#domain/policy/rule.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { vocabularySchemaVersion } from '#domain/policy/rule-set-record.ts';
-import { commandFacts } from '#domain/policy/subject-commands.ts';
-import { isTlsCause } from '#domain/policy/verified-tls.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { needsDecryptedTypes, needsDetectedTypes } from '#domain/policy/rules/detected-types.ts';
+import { isEnabled } from '#domain/policy/rules/rule.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { vocabularySchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
+import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
+import { isTlsCause } from '#domain/policy/steps/verified-tls.ts';
 import { type Change, compareDecisions } from './changed-decision.ts';
 
 const RECIPIENTS_MAX = 200_000; // Bounds newsletters: the results must fit in memory and in one response.

@@ -2,8 +2,8 @@
 
 import { statSync } from 'node:fs';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { behindFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';

@@ -3,12 +3,12 @@ import { diffArrays } from 'diff';
 import { stringify } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import type { Action } from '#domain/policy/actions.ts';
-import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
-import { isEnforced, type Rule } from '#domain/policy/rule.ts';
-import { actionsNamed } from '#domain/policy/rule-actions.ts';
-import { excludes } from '#domain/policy/rule-overlap.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
+import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
+import { excludes } from '#domain/policy/conditions/rule-overlap.ts';
+import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
+import { actionsNamed } from '#domain/policy/rules/rule-actions.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { CHANGE_CHARS_MAX, markedField } from '#node/admin/server/api/change-text.ts';
 
 const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;

@@ -6,10 +6,10 @@
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/plan.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';

@@ -1,7 +1,7 @@
 /** Checks the routes that rules choose against this gateway's `send.routes`. */
 
-import { referencedRoutes } from '#domain/policy/route.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { referencedRoutes } from '#domain/policy/steps/route.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

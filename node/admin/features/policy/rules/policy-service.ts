@@ -4,17 +4,17 @@
  */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {
   RULE_SET_STREAM,
   type RuleSetCommand,
   type RuleSetEvent,
   ruleSetDecider,
   ruleSetStream,
-} from '#domain/policy/rule-set-record.ts';
+} from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import {
   type ConfigurationFinding,

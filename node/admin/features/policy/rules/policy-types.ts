@@ -1,10 +1,10 @@
 /** The rule set in the admin API: draft, publication and dry run. */
 
+import type { EvaluatedCondition } from '#domain/policy/analysis/explain.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
-import type { EvaluatedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleSetState {

@@ -1,6 +1,6 @@
 /** The outcome of a plan, as the dry run, replay and draft comparison report it. Pure. */
 
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { failureReason, joinReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 

@@ -1,9 +1,9 @@
 /** Converts the rule set to and from YAML, with a line number for each problem. */
 import { stringify } from 'yaml';
+import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
-import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
 const PROBLEMS_MAX = 100; // Nobody fixes more at once.

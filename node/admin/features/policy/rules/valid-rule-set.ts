@@ -1,5 +1,5 @@
 /** Rejects a rule set that fits the schema but has other errors. */
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 

@@ -6,11 +6,11 @@
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterDetails } from '#node/cluster/administration/port.ts';
-import { type ClusterFacts, toObservedMembers } from '#node/cluster/membership/member/seen-members.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { type ClusterFacts, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { Probe } from '#node/cluster/peer/probes.ts';
-import { readCounts, type ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
-import { resolveShadowMode } from '#node/cluster/shadow/holder-choice.ts';
+import { readCounts, type ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
+import { resolveShadowMode } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';

@@ -13,7 +13,7 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import {
   describeExternalEtcd,
   type ExternalSettings,
@@ -21,9 +21,9 @@ import {
 import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
-import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { resolveShadowMode } from '#node/cluster/shadow/holder-choice.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
+import { resolveShadowMode } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { buildMemberRows, evaluateClusterCondition } from './cluster-members.ts';

@@ -7,7 +7,7 @@ import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
+import type { Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
 import type { OfflineStatus } from '#node/storage/ledger/offline-port.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 

@@ -11,8 +11,8 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { DepartureRow } from './cluster-types.ts';

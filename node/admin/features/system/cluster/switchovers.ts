@@ -10,7 +10,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import { findSwitchover } from '#node/cluster/membership/member/switchover-job.ts';
-import { findPair } from '#node/cluster/shadow/holder-choice.ts';
+import { findPair } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { SwitchoverPlan, SwitchoverRow } from './cluster-types.ts';

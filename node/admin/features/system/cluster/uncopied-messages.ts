@@ -1,7 +1,7 @@
 /** Queries all running gateways for accepted messages that have no second copy. */
 
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
-import { describeUncopyable } from '#node/cluster/shadow/uncopied.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { describeUncopyable } from '#node/cluster/shadow/protocol/uncopied.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';

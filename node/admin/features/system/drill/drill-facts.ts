@@ -4,8 +4,8 @@ import { allAlerts, isReady } from '#node/admin/features/monitoring/status/statu
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { AlertCode } from '#node/admin/server/api/alert-source.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import {
   localAddresses,
   presentAddresses,

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillMeasurement } from '#domain/admin/system/drill-report.ts';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
 

@@ -26,7 +26,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { buildDrillFacts, type DrillFacts, drillNote, listDrillEndpoints } from './drill-facts.ts';
 import { formatEndpoint, ROUND_TIMING, runRound } from './drill-round.ts';
 import { obstacleText } from './drill-texts.ts';

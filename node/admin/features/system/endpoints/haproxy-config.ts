@@ -5,9 +5,9 @@
  * header too, so a listener that does not expect it counts as down.
  */
 
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { assumedListenerWarnings, type Endpoint, type Gateway, isHost } from './gateway-endpoints.ts';
 
 export interface HaproxyConfig {

@@ -3,8 +3,8 @@
 import { isIPv6 } from 'node:net';
 import { googleHostFields } from '#domain/mail/cloud-setup/google-steps.ts';
 import { powerShellValue } from '#domain/mail/cloud-setup/powershell-value.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import {
   assumedListenerWarnings,
   type Gateway,

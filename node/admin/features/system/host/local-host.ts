@@ -8,13 +8,13 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { parseHost } from '#node/platform/config/address-syntax.ts';
 import { passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
-import { parseHost } from '#node/platform/config/written-settings.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';

@@ -14,7 +14,7 @@ import {
 } from '#node/admin/server/api/gateway-requests.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';

@@ -11,7 +11,7 @@ import type { ReportTally } from '#node/admin/features/monitoring/reports/report
 import { expireImports } from '#node/admin/features/pki/imports/import-journal.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { listLocalMessages } from '#node/cluster/shadow/local-messages.ts';
+import { listLocalMessages } from '#node/cluster/shadow/owner/local-messages.ts';
 import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -12,7 +12,7 @@ import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { CHALLENGE_PATH } from '#node/partners/key-server/serve-challenges.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';

@@ -1,8 +1,8 @@
 /** Alerts about the virtual IP addresses. */
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
-import type { AddressMonitor } from './address-keeper.ts';
+import type { AddressMonitor } from './address-monitor.ts';
 import { describeListener, type ReportRow, toAddressState } from './address-report.ts';
 import type { AddressProblem } from './address-types.ts';
 

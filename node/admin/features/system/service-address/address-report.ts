@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { HEALTH_LEVELS } from '#node/host/address/address-port.ts';
 import { placeAddresses } from '#node/host/address/placement.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
 import { addressesServedBy, type ServiceListener } from '#node/platform/service-address/service-listeners.ts';
 import type { GatewayAddressState } from './address-types.ts';

@@ -9,7 +9,7 @@ import { standaloneConfig } from '#node/host/address/keepalived-config.ts';
 import { placeAddresses } from '#node/host/address/placement.ts';
 import { serviceSettings } from '#node/platform/config/service-settings.ts';
 import { localAddresses } from '#node/platform/service-address/local-addresses.ts';
-import type { AddressMonitor } from './address-keeper.ts';
+import type { AddressMonitor } from './address-monitor.ts';
 import { toAddressState } from './address-report.ts';
 import type { AddressRequest } from './address-router.ts';
 import type { AddressWarning, ServiceAddressStatus } from './address-types.ts';

@@ -7,7 +7,7 @@ import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts'
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';

@@ -7,7 +7,8 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
-import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import {
   draftSettings,
   rejectNewFindings,
@@ -21,7 +22,6 @@ import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { listPaths } from '#node/platform/config/settings-files.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { toYaml, withoutPasswords } from './settings-entries.ts';
 
 /** Converts a SettingsError to an AdminRefusal. */

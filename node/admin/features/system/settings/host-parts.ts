@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
-import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { isShareable } from '#node/platform/config/declared-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import { mergeShared, passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { listPaths } from '#node/platform/config/settings-files.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withoutPasswords } from './settings-entries.ts';
 import type { KeepReason } from './settings-types.ts';
 

@@ -11,7 +11,7 @@ import {
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
-import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';

@@ -7,7 +7,7 @@ import {
   type SharedValue,
 } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
-import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { ENTRY_NAMES, isCommon } from '#node/platform/config/declared-settings.ts';
 import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';

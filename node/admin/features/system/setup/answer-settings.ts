@@ -3,8 +3,8 @@
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
-import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
-import { parseRouteDomain } from '#node/platform/config/written-settings.ts';
+import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
+import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { crlListener } from './check-answers.ts';
 import type { WebmailListener } from './plan-webmail.ts';
 import type { Server } from './probe-server.ts';

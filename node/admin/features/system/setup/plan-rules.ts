@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
-import { isDemoRule, withoutDemoRules } from '#domain/policy/demo-rules.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetFromChoices } from '#domain/policy/rule-set-choices.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { isDemoRule, withoutDemoRules } from '#domain/policy/templates/demo-rules.ts';
+import { ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

@@ -3,7 +3,7 @@
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { readAcmeOrder } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { publicName } from '#node/platform/service-address/gateway-names.ts';
 import { HTTPS_PORT, type Ports } from './default-answers.ts';
 import { hasDemoWebmailUrl } from './sample-data.ts';

@@ -2,7 +2,7 @@
 
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { createFinding, type Finding } from './findings.ts';
 

@@ -10,19 +10,19 @@ import {
   type WebmailAccount,
   webmailAccountDecider,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

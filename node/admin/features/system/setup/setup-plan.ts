@@ -7,7 +7,7 @@ import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {
   type ConfigurationFinding,
   plannedFindings,
@@ -25,12 +25,12 @@ import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
-import { readCa } from '#node/pki/ca/own-authority.ts';
+import { readCa } from '#node/pki/ca/own-ca.ts';
 import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
-import { applyYamlChanges } from '#node/platform/config/changed-yaml.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
 import { settingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { authorityName, settingsFromAnswers } from './answer-settings.ts';

@@ -23,9 +23,9 @@ import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
+import { isRange } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
-import { isRange } from '#node/platform/config/written-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type ApplyDeps, applyPlan } from './apply-plan.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';

@@ -13,8 +13,8 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { readMachineState, runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
-import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { isDrained } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 

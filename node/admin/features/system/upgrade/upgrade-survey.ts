@@ -10,8 +10,8 @@ import type { GatewayStatus, StatusService } from '#node/admin/features/monitori
 import { definePeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { type ObservedMember, toObservedMembers } from '#node/cluster/membership/member/seen-members.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { type ObservedMember, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   type GatewayFacts,
   gatewayFactsSchema,

@@ -26,7 +26,7 @@ const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in
 const PERMANENT_LOCK = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is a password lockout.
 const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
 const WINDOWS_TICKS_PER_MS = 10_000;
-const NAME_CHARACTERS_MAX = 64; // The limit of domain/users/person.ts, since the name goes into certificates.
+const NAME_CHARACTERS_MAX = 64; // The limit of domain/users/user.ts, since the name goes into certificates.
 
 const firstValue = ({ attributes }: DirectoryEntry, name: string): Buffer =>
   Buffer.from(attributes[name]?.[0] ?? []);

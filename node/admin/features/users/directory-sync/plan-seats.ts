@@ -5,8 +5,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
-import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { EnrolledUser } from '#projections/users.ts';
 import { type Account, type EntriesByName, findUserEntries, isDisabled, toAccount } from './accounts.ts';
 
 export type SeatChange =

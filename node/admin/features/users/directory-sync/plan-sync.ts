@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { referencedGroups } from '#domain/policy/user-conditions.ts';
+import { referencedGroups } from '#domain/policy/analysis/user-conditions.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import {
   type Directory,

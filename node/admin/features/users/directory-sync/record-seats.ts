@@ -4,7 +4,7 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Decider, Instant } from '#domain/kernel/decider.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';

@@ -22,7 +22,7 @@ import {
   hasOnlyNameClashes,
   isSameCondition,
 } from '#domain/users/directories.ts';
-import { userListDecider, userListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';

@@ -1,10 +1,10 @@
 /** Reads the user directory and seat count from the read models, and changes them through their deciders. */
 
+import { evaluateUserConditions, type UserCondition } from '#domain/policy/analysis/user-conditions.ts';
 import type { DirectoryNames, UserFacts } from '#domain/policy/facts.ts';
-import { evaluateUserConditions, type UserCondition } from '#domain/policy/user-conditions.ts';
 import type { GroupPath } from '#domain/users/nested-groups.ts';
-import { userListDecider, userListStream } from '#domain/users/people-list.ts';
 import type { Seats } from '#domain/users/seats.ts';
+import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';

@@ -1,6 +1,6 @@
 /** The user directory in the admin API: imported lists, user lookups and seats. */
 
-import type { ListKind } from '#domain/users/people-list.ts';
+import type { ListKind } from '#domain/users/user-list.ts';
 import type { ServerRequest } from './read-server.ts';
 import type { LineProblem } from './table-layout.ts';
 

@@ -3,8 +3,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inflateRawSync } from 'node:zlib';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
-import { userListStream } from '#domain/users/people-list.ts';
-import { NAME_CHARACTERS_MAX, type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { NAME_CHARACTERS_MAX, type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
+import { userListStream } from '#domain/users/user-list.ts';
 import {
   describeRowProblem,
   type ImportRow,

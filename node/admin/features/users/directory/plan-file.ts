@@ -4,7 +4,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { createSymbolTable } from '#domain/kernel/text/symbol-table.ts';
 import { entryKey, isSameEntry, type ListEntry } from '#domain/users/list-entry.ts';
-import { userListDecider, userListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import type { ImportRow } from '#node/admin/features/users/users/import-rows.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';

@@ -1,11 +1,11 @@
 /** Determines what a file would change in the user directory. Changes nothing. */
 
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isAddress, stripNamePrefix } from '#domain/users/aliases.ts';
 import { directoryKey } from '#domain/users/directories.ts';
 import { diffList, entryKey, type ListChange, type ListEntry } from '#domain/users/list-entry.ts';
-import { type ListKind, removesTooMany } from '#domain/users/people-list.ts';
+import { type ListKind, removesTooMany } from '#domain/users/user-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';

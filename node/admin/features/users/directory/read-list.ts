@@ -3,7 +3,7 @@
 import { isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withAncestorGroups } from '#domain/users/nested-groups.ts';
-import type { ListKind } from '#domain/users/people-list.ts';
+import type { ListKind } from '#domain/users/user-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';

@@ -22,7 +22,7 @@ import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { delegationDecider, delegationStream } from '#domain/users/deputy.ts';
+import { delegationDecider, delegationStream } from '#domain/users/delegation.ts';
 import type { Identity } from '#domain/users/erasure/data-subject.ts';
 import {
   countErasable,
@@ -43,8 +43,8 @@ import {
   type Pseudonym,
 } from '#domain/users/erasure/pseudonym.ts';
 import { buildErasureStatement } from '#domain/users/erasure/statement.ts';
-import { userListDecider, userListStream } from '#domain/users/people-list.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
+import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';

@@ -9,7 +9,7 @@ import { offlineSubject } from '#domain/pki/keys/sealed-secret.ts';
 import { clientCertificatesStream } from '#domain/users/client-certificates.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { userListStream } from '#domain/users/people-list.ts';
+import { userListStream } from '#domain/users/user-list.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';

@@ -7,7 +7,7 @@ import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json
 import { memoised } from '#domain/kernel/memoised.ts';
 import { OFFLINE_NUMBER_MIN, PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
 import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { flattenConditions } from '#domain/policy/condition.ts';
+import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import type { Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
@@ -21,7 +21,7 @@ import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
 import type { FoundIdentity } from './identify.ts';
-import { settingStillMentions } from './settings-in-force.ts';
+import { settingStillMentions } from './setting-mentions.ts';
 
 const PAGE_EVENTS = 500;
 const SLICE_MS = 15;

@@ -4,7 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { formatDay } from '#domain/partners/notices/date-format.ts';
-import { type Delegation, delegationDecider, delegationStream, formsCycle } from '#domain/users/deputy.ts';
+import {
+  type Delegation,
+  delegationDecider,
+  delegationStream,
+  formsCycle,
+} from '#domain/users/delegation.ts';
 import { notifyUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';

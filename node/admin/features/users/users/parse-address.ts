@@ -1,6 +1,6 @@
 /** Parses one address or domain as typed or pasted into the admin UI. */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/address-input.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 /** Text with several addresses is returned unchanged, and is then rejected. */

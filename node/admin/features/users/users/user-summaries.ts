@@ -6,7 +6,7 @@ import { createSymbolTable, type SymbolTable } from '#domain/kernel/text/symbol-
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
-import { forEachYielding } from '#node/platform/runtime/in-slices.ts';
+import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { type VisibilityModels, visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
-import { NAME_CHARACTERS_MAX } from '#domain/users/person.ts';
+import { NAME_CHARACTERS_MAX } from '#domain/users/user.ts';
 import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameLength } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';

@@ -9,7 +9,7 @@ import {
   type RecipientCheck,
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
@@ -20,7 +20,7 @@ import {
   type ServiceDeps,
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
-import { forEachYielding } from '#node/platform/runtime/in-slices.ts';
+import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { parseAddressInput, parseDomainInput } from './parse-address.ts';
 import { buildUserSummary, type UserSummary, userAddresses } from './user-summaries.ts';

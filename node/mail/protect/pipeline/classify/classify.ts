@@ -2,8 +2,8 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';

@@ -3,9 +3,9 @@
  * because a set with thousands of rules is larger than most messages. The owners of mail domains are cached likewise.
  */
 
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { referencedFields } from '#domain/policy/decision-record.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { referencedFields } from '#domain/policy/planning/decision-record.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type {
   FactsRequest,
   FactsResponse,

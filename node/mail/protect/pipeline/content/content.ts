@@ -7,7 +7,7 @@ import { parseWithKnownBody } from '#domain/formats/mime/known-body.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { repairMessage, terminateHeader } from '#domain/formats/mime/repair.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import type { Conversions } from '#domain/mail/conversions.ts';
+import type { Conversions } from '#domain/mail/status/conversions.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 

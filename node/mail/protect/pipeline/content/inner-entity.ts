@@ -3,7 +3,7 @@
 import { prepareForSigning, type SigningPurpose } from '#domain/formats/mime/canonical.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
-import { type HeaderPolicy, protectHeader } from '#domain/mail/header-protection.ts';
+import { type HeaderPolicy, protectHeader } from '#domain/mail/headers/header-protection.ts';
 import type { Version } from '#domain/mail/stages.ts';
 
 export interface InnerEntity {

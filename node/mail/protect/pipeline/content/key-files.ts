@@ -9,7 +9,7 @@
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import { requiredKeyKinds } from '#domain/policy/plan-keys.ts';
+import { requiredKeyKinds } from '#domain/policy/planning/plan-keys.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';

@@ -4,11 +4,11 @@ import { getDisposition, getFileName, isWinmail } from '#domain/formats/mime/att
 import { findLine, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
-import { hasArmourMark } from '#domain/mail/armour-mark.ts';
-import { isActiveContent } from '#domain/mail/disarm-mail.ts';
-import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
-import { detectProtection } from '#domain/mail/protection-kind.ts';
-import type { UnprocessedContent } from '#domain/mail/verdict.ts';
+import { isActiveContent } from '#domain/mail/disarm/disarm-message.ts';
+import { hasArmourMark } from '#domain/mail/structure/armour-mark.ts';
+import { isUnencryptedArmour } from '#domain/mail/structure/openpgp-structure.ts';
+import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
+import type { UnprocessedContent } from '#domain/mail/structure/verdict.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import type { MailContent } from './content.ts';
 

@@ -2,7 +2,7 @@
 import { multipartSigned, pgpSignaturePart, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';

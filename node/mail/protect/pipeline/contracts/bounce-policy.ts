@@ -2,7 +2,7 @@
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import { findBrowserOrigin } from '#domain/mail/verdict.ts';
+import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 import { findSenderForgery } from '#domain/policy/mail-authentication.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 

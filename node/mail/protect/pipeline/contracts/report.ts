@@ -12,7 +12,7 @@ import type {
   ProtectedMail,
   QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
-import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
 import type { FirstUseReport } from '#domain/pki/partners/first-use.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';

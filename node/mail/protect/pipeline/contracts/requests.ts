@@ -9,10 +9,10 @@ import { findByAddress } from '#domain/formats/address/address.ts';
 import type { CloudOrigin, LogHead, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, ExternalSender } from '#domain/mail/author.ts';
-import type { BodyNotice } from '#domain/mail/body-notice.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
 import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { EarlierNotice } from '#domain/mail/stages.ts';
+import type { BodyNotice } from '#domain/mail/status/body-notice.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
 import type { NoticeTemplate, NoticeTexts } from '#domain/partners/notices/notice-template.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
@@ -27,8 +27,6 @@ import type { RequestedChange } from '#domain/partners/webmail/recall-request.ts
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import type { Marks } from '#domain/policy/conversation-marks.ts';
 import type {
   FailedLookup,
   PublicSigners,
@@ -37,11 +35,13 @@ import type {
   TlsFacts,
   UserFacts,
 } from '#domain/policy/facts.ts';
-import type { NoticeSigning } from '#domain/policy/notice-signing.ts';
+import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
+import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import type { ActiveDelegate } from '#domain/users/deputy.ts';
+import type { ActiveDelegate } from '#domain/users/delegation.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { DocumentRequest, DocumentResponse } from '#node/formats/inspection/port.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';

@@ -2,7 +2,7 @@
 
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { MailboxCopy, PlannedMail, Version } from '#domain/mail/stages.ts';
 import type { NumberOutcome } from '#domain/partners/sms/subject-command.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';

@@ -6,15 +6,15 @@
  */
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
+import { terminatedField } from '#domain/formats/mime/normalise-field.ts';
 import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
-import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
-import { stripForged } from '#domain/mail/forged-status.ts';
-import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import { applyEdits } from '#domain/mail/rewrite.ts';
-import { asUndecrypted, computeVerdict, type LayerReport } from '#domain/mail/verdict.ts';
+import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
+import { applyEdits } from '#domain/mail/headers/rewrite.ts';
+import { stripForged } from '#domain/mail/status/forged-status.ts';
+import { asUndecrypted, computeVerdict, type LayerReport } from '#domain/mail/structure/verdict.ts';
 import { type MailContent, parseContent } from '../content/content.ts';
 import { findProtectedParts } from '../content/protected-part.ts';
 import { disarmIfUnauthenticated, lacksIntegrityProtection } from './disarm.ts';

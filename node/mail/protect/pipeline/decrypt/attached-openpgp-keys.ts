@@ -12,8 +12,8 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
-import { readAutocryptKey } from '#domain/mail/autocrypt.ts';
-import type { LayerReport, SignatureProblem } from '#domain/mail/verdict.ts';
+import { readAutocryptKey } from '#domain/mail/headers/autocrypt.ts';
+import type { LayerReport, SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {

@@ -14,19 +14,19 @@ import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { toTransportForm } from '#domain/formats/mime/transport-form.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { Conversions } from '#domain/mail/conversions.ts';
-import { restoreHeader } from '#domain/mail/header-restoration.ts';
+import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
 import { isDecryptionRetryRequest } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, DecryptedMail, Version } from '#domain/mail/stages.ts';
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import type { Conversions } from '#domain/mail/status/conversions.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import {
   asUndecrypted,
   computeVerdict,
   findBrowserOrigin,
   NO_PROTECTION,
   type Verdict,
-} from '#domain/mail/verdict.ts';
-import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-set.ts';
+} from '#domain/mail/structure/verdict.ts';
+import type { UnpackWinmail, WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { clockUncertainError } from '#node/platform/clock/clock-watch.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 import { unpackForDelivery, unwrapWinmail } from '../content/winmail.ts';

@@ -8,9 +8,9 @@
 
 import { attachFiles } from '#domain/formats/mime/attach-files.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { containsRichText, isRetainedWinmail } from '#domain/formats/tnef/unpack-mail.ts';
-import { disarmMessage } from '#domain/mail/disarm-mail.ts';
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import { containsRichText, isRetainedWinmail } from '#domain/formats/tnef/unpack-winmail.ts';
+import { disarmMessage } from '#domain/mail/disarm/disarm-message.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 

@@ -3,7 +3,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { DecryptedMail } from '#domain/mail/stages.ts';
-import type { LayerReport, Verdict } from '#domain/mail/verdict.ts';
+import type { LayerReport, Verdict } from '#domain/mail/structure/verdict.ts';
 import type { FirstUseOutcome, FirstUseReport } from '#domain/pki/partners/first-use.ts';
 import type { MailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
 import type { OfferedKey } from '../contracts/discovered-keys.ts';

@@ -3,8 +3,8 @@
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { LayerReport, UnprocessedContent } from '#domain/mail/verdict.ts';
-import type { WeakCipher } from '#domain/policy/rule-set.ts';
+import type { LayerReport, UnprocessedContent } from '#domain/mail/structure/verdict.ts';
+import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

@@ -9,11 +9,12 @@ import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
-import { hasArmourMark } from '#domain/mail/armour-mark.ts';
-import { detectTextCharset } from '#domain/mail/bare-text.ts';
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import { hasArmourMark } from '#domain/mail/structure/armour-mark.ts';
+import { detectTextCharset } from '#domain/mail/structure/bare-text.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
+import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
 import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
 import {
   type DecryptionResult,
@@ -21,7 +22,6 @@ import {
   type OpenRequest,
   openToScratch,
 } from '#node/formats/crypto/openpgp/open.ts';
-import { type Source, toChunks } from '#node/formats/crypto/openpgp/pieces.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';

@@ -9,11 +9,11 @@
 
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
+import { terminatedField } from '#domain/formats/mime/normalise-field.ts';
 import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
-import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { isHtmlSameAsText } from '#domain/mail/alternative-text.ts';
@@ -22,7 +22,7 @@ import {
   computeVerdict,
   type LayerReport,
   type UnprocessedContent,
-} from '#domain/mail/verdict.ts';
+} from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 import {

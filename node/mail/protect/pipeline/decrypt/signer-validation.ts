@@ -10,7 +10,7 @@ import { LRUCache } from 'lru-cache';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
-import type { LayerReport, TimeStampReport } from '#domain/mail/verdict.ts';
+import type { LayerReport, TimeStampReport } from '#domain/mail/structure/verdict.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';

@@ -9,7 +9,7 @@ import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findin
 import { sliceOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
+import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';

@@ -5,8 +5,8 @@
 
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
-import { signatureTechnology } from '#domain/mail/protection-kind.ts';
-import type { LayerReport, Technology } from '#domain/mail/verdict.ts';
+import { signatureTechnology } from '#domain/mail/structure/protection-kind.ts';
+import type { LayerReport, Technology } from '#domain/mail/structure/verdict.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { MailContent } from '../content/content.ts';
 import { detectPartProtection, findProtectedParts, isTextFile } from '../content/protected-part.ts';

@@ -2,7 +2,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { relevantFindings } from '#domain/mail/held-finding.ts';
+import { relevantFindings } from '#domain/mail/quarantine/quarantine-finding.ts';
 import { encodeReportedFields } from '#domain/mail/reported-original.ts';
 import type {
   MailboxCopy,
@@ -12,14 +12,14 @@ import type {
   QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import { missingKeyNotes } from '#domain/policy/plan-first-decision.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
-import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { removeStaleQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
+import { removeStaleQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { withBounceOptions } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import {

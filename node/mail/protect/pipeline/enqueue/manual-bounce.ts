@@ -13,7 +13,7 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelo
 import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
 import { visibleRecipients } from '#domain/mail/classify.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport, RecipientReport } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';

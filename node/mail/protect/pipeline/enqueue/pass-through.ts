@@ -14,13 +14,13 @@ import {
   findCloudDestination,
 } from '#domain/mail/cloud/cloud-routes.ts';
 import { isValidLoopMark } from '#domain/mail/cloud/loop-mark.ts';
-import { stripForged } from '#domain/mail/forged-status.ts';
-import { isAutomatic } from '#domain/mail/notice.ts';
+import { isAutomatic } from '#domain/mail/notices/notice.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
-import { hasOurStatus } from '#domain/mail/status.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import { stripForged } from '#domain/mail/status/forged-status.ts';
+import { hasOurStatus } from '#domain/mail/status/status.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { ALREADY_PROCESSED, type MailReport } from '../contracts/report.ts';

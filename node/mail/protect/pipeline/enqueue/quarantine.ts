@@ -1,6 +1,6 @@
 /**
  * Quarantines a message for some or all of its recipients until a key arrives or someone releases it
- * (node/storage/spool/hold-folder.ts).
+ * (node/storage/spool/quarantine-folder.ts).
  *
  * Idempotent. Rejects with a file system error or `SealedFileError`, in which case the message stays in the spool.
  */
@@ -19,7 +19,7 @@ import {
   type QuarantineMetadata,
   quarantineFilePath,
   writeSidecar,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 
 /** Why a message is quarantined, and the methods for which a key would release it. With none, release is manual. */

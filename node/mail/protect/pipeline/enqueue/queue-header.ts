@@ -3,8 +3,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { findOwningOrganisation, reportDomain } from '#domain/mail/notice.ts';
-import { reportLanguages } from '#domain/mail/report-texts.ts';
+import { findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
+import { reportLanguages } from '#domain/mail/notices/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';

@@ -1,7 +1,7 @@
 /** What is kept about a message that goes to webmail, so that it can be recalled. */
 
 import { type OutgoingMail, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { topicDigest } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';

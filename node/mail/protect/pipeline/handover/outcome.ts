@@ -6,7 +6,7 @@
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ProtectedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { indexRecipientResults } from '../contracts/report.ts';
 import type { RuleSetRef } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';

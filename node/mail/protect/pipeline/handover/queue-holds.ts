@@ -1,6 +1,6 @@
 /** Puts the queue entries of an adopted message on hold if an operator had done so on the previous gateway. */
 
-import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/progress.ts';
+import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/protocol/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { OutgoingQueue } from '../contracts/ports.ts';

@@ -4,14 +4,14 @@
  */
 
 import { findByAddress } from '#domain/formats/address/address.ts';
-import { type CopyGroup, keyOwner } from '#domain/mail/groups.ts';
+import { type CopyGroup, keyOwner } from '#domain/mail/copy-groups.ts';
 import type { DecryptedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import { extractOnHoldParts, releasedMarker } from '#node/cluster/shadow/progress.ts';
-import { STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { extractOnHoldParts, releasedMarker } from '#node/cluster/shadow/protocol/progress.ts';
+import { STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';

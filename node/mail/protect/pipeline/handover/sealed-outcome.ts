@@ -6,15 +6,15 @@
 import { createCipheriv, createDecipheriv, hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { PROTECTION_LEVEL, planLevel } from '#domain/policy/protection-order.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { PROTECTION_LEVEL, planLevel } from '#domain/policy/planning/protection-order.ts';
 import {
   extractNotices,
   extractOutcomes,
   noticesMarker,
   outcomeMarker,
   tlsBoundMarker,
-} from '#node/cluster/shadow/progress.ts';
+} from '#node/cluster/shadow/protocol/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';

@@ -5,8 +5,8 @@
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
-import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import type { PriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { buildQueueId, type FollowUpMessage, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { deriveId, extractSpoolId } from '#node/storage/spool/spool-id.ts';

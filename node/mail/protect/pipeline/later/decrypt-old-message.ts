@@ -3,7 +3,7 @@
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import { classify } from '../classify/gather-facts.ts';
 import type { MailContent } from '../content/content.ts';

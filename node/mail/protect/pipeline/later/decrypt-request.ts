@@ -10,11 +10,16 @@ import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
-import { findOwningOrganisation, isAutomatic, NOTICE_HEADER, reportDomain } from '#domain/mail/notice.ts';
+import {
+  findOwningOrganisation,
+  isAutomatic,
+  NOTICE_HEADER,
+  reportDomain,
+} from '#domain/mail/notices/notice.ts';
 import type { OutgoingNotice, ParsedMail } from '#domain/mail/stages.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Classified, classify } from '../classify/gather-facts.ts';

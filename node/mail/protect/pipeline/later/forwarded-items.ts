@@ -10,7 +10,7 @@ import { contentFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { extractQuotedArmour, findQuotedAuthor } from '#domain/mail/quoted-armour.ts';
+import { extractQuotedArmour, findQuotedAuthor } from '#domain/mail/structure/quoted-armour.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { extractPartText } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';

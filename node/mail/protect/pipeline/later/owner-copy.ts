@@ -6,14 +6,14 @@
  */
 
 import { addressField, firstValue, formatHeaderDate, structuredField } from '#domain/formats/mime/header.ts';
+import { terminatedField } from '#domain/formats/mime/normalise-field.ts';
 import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
-import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
-import { NOTICE_HEADER } from '#domain/mail/notice.ts';
+import { NOTICE_HEADER } from '#domain/mail/notices/notice.ts';
 import type { DecryptedMail, ProtectedMail, Version } from '#domain/mail/stages.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseContent, withContent } from '../content/content.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import { planMessage } from '../plan/decide.ts';

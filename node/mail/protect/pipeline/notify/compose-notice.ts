@@ -2,7 +2,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressField } from '#domain/formats/address/address-list.ts';
-import { buildNotice, type NoticeInput } from '#domain/mail/notice.ts';
+import { buildNotice, type NoticeInput } from '#domain/mail/notices/notice.ts';
 import { encodeReportedFields } from '#domain/mail/reported-original.ts';
 import {
   type ClassifiedMail,
@@ -11,8 +11,8 @@ import {
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import { toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
-import type { NoticeSigning } from '#domain/policy/notice-signing.ts';
-import type { Copy } from '#domain/policy/plan.ts';
+import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
+import type { Copy } from '#domain/policy/planning/plan.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { signNotice } from '../content/sign-notice.ts';

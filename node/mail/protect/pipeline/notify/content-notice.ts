@@ -3,7 +3,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { ClassifiedMail, PlannedMail } from '#domain/mail/stages.ts';
 import { contentExplanation } from '#domain/partners/notices/content-explanation.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { AlertQuota } from '../contracts/requests.ts';
 

@@ -6,7 +6,7 @@ import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import type { OnlinePart } from '#domain/partners/webmail/message-status.ts';
 import type { RecallOffer, SenderNotice } from '#domain/partners/webmail/sender-notice.ts';
-import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { recallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';

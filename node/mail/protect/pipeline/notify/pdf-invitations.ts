@@ -1,7 +1,7 @@
 /** Invites external users to choose a password before they receive a PDF. */
 
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
-import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-mail.ts';
+import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-message.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';

@@ -11,10 +11,15 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { RuleNotice } from '#domain/formats/smtp/envelope.ts';
-import { findOwningOrganisation, isAutomatic, NOTICE_HEADER, reportDomain } from '#domain/mail/notice.ts';
+import {
+  findOwningOrganisation,
+  isAutomatic,
+  NOTICE_HEADER,
+  reportDomain,
+} from '#domain/mail/notices/notice.ts';
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';

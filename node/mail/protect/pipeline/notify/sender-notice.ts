@@ -10,9 +10,9 @@
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { findAssistant } from '#domain/mail/assistant.ts';
-import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notice.ts';
+import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
-import { detectWholeEncryption } from '#domain/mail/whole-encryption.ts';
+import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import { formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
 import {
   type NoticePassword,
@@ -20,7 +20,7 @@ import {
   type SenderNotice,
   senderNotice,
 } from '#domain/partners/webmail/sender-notice.ts';
-import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/sign-in.ts';
+import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import { indexRecipientResults, type RecipientResult } from '../contracts/report.ts';

@@ -3,7 +3,7 @@
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
-import { buildOutline, type MailOutline } from '#domain/mail/mail-outline.ts';
+import { buildOutline, type MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
 import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { extractQuarantinedParts, skippedRules } from '#node/cluster/shadow/progress.ts';
+import type { PriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { extractQuarantinedParts, skippedRules } from '#node/cluster/shadow/protocol/progress.ts';
 
 export function remainingRecipients(
   header: SpoolHeader,

@@ -4,16 +4,20 @@
  */
 
 import { parseSensitivity } from '#domain/mail/properties.ts';
-import { detectProtection } from '#domain/mail/protection-kind.ts';
 import type { ClassifiedMail, DecryptedMail, Version } from '#domain/mail/stages.ts';
-import { detectWholeEncryption } from '#domain/mail/whole-encryption.ts';
+import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
+import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import type { ContentFacts } from '#domain/policy/content-facts.ts';
-import { type DecisionView, decide, type RuleSetLookup } from '#domain/policy/decide.ts';
-import { type DecisionRecord, decideAndRecord, serialiseDecision } from '#domain/policy/decision-record.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { isPersonal } from '#domain/policy/plan-delegates.ts';
-import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import { type DecisionView, decide, type RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import {
+  type DecisionRecord,
+  decideAndRecord,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { isPersonal } from '#domain/policy/planning/plan-delegates.ts';
+import { RULE_SET_SCHEMA } from '#domain/policy/rules/rule-set-record.ts';
 import type { MailContent } from '../content/content.ts';
 import { findRuleSetRef, type PolicyContext, type PolicySnapshot } from '../contracts/requests.ts';
 

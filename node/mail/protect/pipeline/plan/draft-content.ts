@@ -3,12 +3,12 @@
  * tested. It gives up rather than fail, take long or make another message wait for the document reader.
  */
 import type { DecryptedMail } from '#domain/mail/stages.ts';
-import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
-import type { ContentSearch } from '#domain/policy/content-condition.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
+import type { ContentSearch } from '#domain/policy/conditions/content-condition.ts';
 import type { ContentFacts } from '#domain/policy/content-facts.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import { monitorSearches, requiredSearches } from '#domain/policy/required-content.ts';
-import { commandFacts } from '#domain/policy/subject-commands.ts';
+import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
+import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { type CallMain, type FactsResponse, findRuleSetRef } from '../contracts/requests.ts';
 import { buildDecisionView } from './decide.ts';

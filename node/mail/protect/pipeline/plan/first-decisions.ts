@@ -7,14 +7,14 @@ import type {
   ProtectedMail,
   QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import { isConfidential } from '#domain/policy/conversation-marks.ts';
-import type { RuleSetLookup } from '#domain/policy/decide.ts';
 import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { encryptActions, encryptedCopies } from '#domain/policy/plan-first-decision.ts';
+import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
+import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { encryptActions, encryptedCopies } from '#domain/policy/planning/plan-first-decision.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { LOOKUP_PENDING } from './pending-lookups.ts';
 
 /** By recipient. */

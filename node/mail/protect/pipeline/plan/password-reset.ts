@@ -8,7 +8,7 @@ import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { DecryptedMail } from '#domain/mail/stages.ts';
 import { parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 

@@ -7,7 +7,7 @@
 
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */

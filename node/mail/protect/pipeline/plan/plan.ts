@@ -2,8 +2,8 @@
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { DecryptedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
-import type { DecisionRecord } from '#domain/policy/decision-record.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';

@@ -8,12 +8,12 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { canAutoReply } from '#domain/mail/notice.ts';
+import { canAutoReply } from '#domain/mail/notices/notice.ts';
 import type { DecryptedMail } from '#domain/mail/stages.ts';
-import { decodeTextPart, findInlineTexts, isHtml } from '#domain/mail/text-parts.ts';
+import { decodeTextPart, findInlineTexts, isHtml } from '#domain/mail/structure/text-parts.ts';
 import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import { parseRequestedChange, stripMarkup } from '#domain/partners/webmail/recall-request.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { hasReference, topicDigest, verifyReference } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';

@@ -3,14 +3,14 @@
  * facts. Without such rules it does nothing, and loads no reader.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import type { ContentSearch } from '#domain/policy/conditions/content-condition.ts';
 import type { Inspection } from '#domain/policy/content/inspection.ts';
-import type { ContentSearch } from '#domain/policy/content-condition.ts';
 import { type ContentFacts, type ContentFinding, toContentFinding } from '#domain/policy/content-facts.ts';
-import type { RuleSetLookup } from '#domain/policy/decide.ts';
-import { needsDecryptedTypes } from '#domain/policy/detected-types.ts';
-import { effectiveFacts } from '#domain/policy/plan-commands.ts';
-import { monitorSearches, requiredSearches } from '#domain/policy/required-content.ts';
+import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import { effectiveFacts } from '#domain/policy/planning/plan-commands.ts';
+import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
+import { needsDecryptedTypes } from '#domain/policy/rules/detected-types.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { type MailContent, repairMime } from '../content/content.ts';
 import type { CallMain } from '../contracts/requests.ts';

@@ -1,10 +1,10 @@
 /** Adds the facts of the `tls` method, for the recipients whose choice of method depends on them. */
 
 import { findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { RecipientFacts, TlsFacts } from '#domain/policy/facts.ts';
-import { usesTls } from '#domain/policy/verified-tls.ts';
-import { tlsBoundMarker } from '#node/cluster/shadow/progress.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
+import { usesTls } from '#domain/policy/steps/verified-tls.ts';
+import { tlsBoundMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import type { CallMain, PolicyContext } from '../contracts/requests.ts';
 import { type MaybeDecrypted, planMessage } from './decide.ts';
 

@@ -5,10 +5,10 @@
 
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
-import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/sign-in.ts';
+import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';

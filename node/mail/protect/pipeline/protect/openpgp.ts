@@ -3,12 +3,12 @@
 import { multipartSigned, pgpEncrypted, pgpSignaturePart } from '#domain/formats/mime/compose.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigningMode } from '#domain/policy/plan.ts';
+import type { DomainSigningMode } from '#domain/policy/planning/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgpStream } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
-import { type Source, toChunks } from '#node/formats/crypto/openpgp/pieces.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { buildInnerEntity, type InnerEntity } from '../content/inner-entity.ts';

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { responsibleSender } from '#domain/mail/stages.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import {

@@ -6,12 +6,12 @@
 
 import { attachFiles, type SmallFile } from '#domain/formats/mime/attach-files.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { responsibleSender, type Version } from '#domain/mail/stages.ts';
-import { buildCarrierMessage, type CarrierInput } from '#domain/partners/pdf/carrier-mail.ts';
+import { buildCarrierMessage, type CarrierInput } from '#domain/partners/pdf/carrier-message.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import { filesOpenLikePdf } from '#domain/policy/sign-in.ts';
+import { filesOpenLikePdf } from '#domain/policy/steps/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import { forgotUrl } from '#node/partners/pdf-passwords/link-token.ts';

@@ -8,7 +8,7 @@
 import { findByAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import {
   type BouncedRecipient,
   type EarlierNotice,
@@ -21,14 +21,14 @@ import {
   type Version,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
-import { type Copy, contentEncryption } from '#domain/policy/plan.ts';
+import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type FactsResponse, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
 import type { ProtectionResult, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { bounceExplanation } from '../notify/content-notice.ts';
-import { buildKeyMessages } from '../notify/key-mails.ts';
+import { buildKeyMessages } from '../notify/key-messages.ts';
 import { buildPdfInvitations } from '../notify/pdf-invitations.ts';
 import { buildRuleAlerts } from '../notify/rule-alerts.ts';
 import { buildSenderNotices } from '../notify/sender-notice.ts';

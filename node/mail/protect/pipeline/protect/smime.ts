@@ -4,7 +4,7 @@ import { base64Size } from '#domain/formats/mime/base64.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigningMode, TimeStampRequirement } from '#domain/policy/plan.ts';
+import type { DomainSigningMode, TimeStampRequirement } from '#domain/policy/planning/plan.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import {

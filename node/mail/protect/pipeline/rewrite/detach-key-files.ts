@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileLabel } from '#domain/formats/mime/attachment.ts';
-import { detachFiles, findDetachableFiles } from '#domain/formats/mime/loose-files.ts';
+import { detachFiles, findDetachableFiles } from '#domain/formats/mime/detach-files.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';

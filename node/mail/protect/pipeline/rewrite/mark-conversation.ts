@@ -1,11 +1,11 @@
 /** Records that a message starts or continues a protected conversation, before anyone can receive it and reply. */
 import type { MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
+import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 import { messageIdKeys, ownThreadKeys, presumedKey } from '#domain/mail/thread-keys.ts';
-import { findBrowserOrigin } from '#domain/mail/verdict.ts';
-import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import { isConfidential, MARK, type Marks } from '#domain/policy/conversation-marks.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { isConfidential, MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import type { CallMain, PolicyContext } from '../contracts/requests.ts';
 
 /** Returns undefined if the conversation is not protected. */

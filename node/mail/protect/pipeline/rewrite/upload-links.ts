@@ -2,8 +2,8 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
-import { type BodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import { type BodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { parseContentChunks, withContent } from '../content/content.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type FactsResponse, keysByAddress } from '../contracts/requests.ts';

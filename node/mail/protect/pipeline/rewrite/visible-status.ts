@@ -9,11 +9,11 @@ import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.t
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { hasForgedTag } from '#domain/mail/forged-status.ts';
-import { contentFieldsWithoutHp } from '#domain/mail/header-restoration.ts';
+import { contentFieldsWithoutHp } from '#domain/mail/headers/header-restoration.ts';
 import type { Version } from '#domain/mail/stages.ts';
-import { hasInvalidSignature } from '#domain/mail/status.ts';
-import type { Copy } from '#domain/policy/plan.ts';
+import { hasForgedTag } from '#domain/mail/status/forged-status.ts';
+import { hasInvalidSignature } from '#domain/mail/status/status.ts';
+import type { Copy } from '#domain/policy/planning/plan.ts';
 import { parseContent, withContent } from '../content/content.ts';
 import { withSignedOriginals } from '../decrypt/payload.ts';
 

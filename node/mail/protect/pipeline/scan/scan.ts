@@ -1,8 +1,8 @@
 /** Part of the stage `plan`: scans the versions of a message that the rules ask for, and adds the results to the facts. */
 
 import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { needsScan } from '#domain/policy/plan-scan.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { needsScan } from '#domain/policy/planning/plan-scan.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { createScanClient, type ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';

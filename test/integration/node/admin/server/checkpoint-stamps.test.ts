@@ -23,10 +23,7 @@ import { draft } from '../../../../support/consensus/scratch-log.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import {
-  opensslTsa,
-  type TestTsa,
-} from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+import { opensslTsa, type TestTsa } from '../../../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;

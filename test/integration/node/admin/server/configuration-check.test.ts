@@ -11,9 +11,9 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
-import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
+import { type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetDecider, ruleSetStream } from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import {

@@ -6,7 +6,7 @@ import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
-import { twoAdminServers } from './two-managements.ts';
+import { twoAdminServers } from './two-admin-servers.ts';
 
 const HOUR_MS = 3_600_000;
 const OWN = 'plum kettle orbit sandal';

@@ -13,7 +13,7 @@ import type { ImportJob } from '#node/admin/features/pki/imports/imports-types.t
 import { readZipFiles } from '#node/admin/features/pki/imports/zip-entries.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 const DAY = 86_400_000;
 let stage: RealParts;

@@ -16,7 +16,7 @@ import {
   type CertificateShape,
   DAY,
   makeCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 let stage: RealParts;
 before(async () => {

@@ -10,7 +10,7 @@ import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { twoAdminServers } from './two-managements.ts';
+import { twoAdminServers } from './two-admin-servers.ts';
 
 let two: Awaited<ReturnType<typeof twoAdminServers>>;
 let secret: string;

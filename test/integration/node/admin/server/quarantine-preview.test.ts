@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
-import { mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
+import { mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
 import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue, type LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
@@ -23,7 +23,7 @@ import {
   damagedHoldId,
   quarantineFilePath,
   writeSidecar,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 

@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { it, type TestContext } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
 import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';

@@ -23,7 +23,7 @@ import {
   makeCertificate,
   pem,
   type TestCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 /** What the permission `change-certificates` allowed before the split. */
 const BEFORE =

@@ -12,7 +12,7 @@ import { totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
 import { softwarePasskey } from '../../../../support/node/admin/server/software-passkey.ts';
-import { twoAdminServers } from './two-managements.ts';
+import { twoAdminServers } from './two-admin-servers.ts';
 
 const PAGE = 'https://gateway.example.org';
 const STEP_MS = 30_000;

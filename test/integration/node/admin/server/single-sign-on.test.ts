@@ -20,7 +20,7 @@ import {
   type Vendor,
 } from '../../../../support/node/admin/server/provider-stand-in.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { twoAdminServers } from './two-managements.ts';
+import { twoAdminServers } from './two-admin-servers.ts';
 
 const PAGE = 'https://gateway.example.org';
 const ROLES = [

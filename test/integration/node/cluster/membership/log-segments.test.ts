@@ -8,7 +8,7 @@ import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-
 import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { scratchAuthority } from '../peer/scratch-authority.ts';
+import { scratchAuthority } from '../peer/scratch-ca.ts';
 
 const EVENTS = 1000;
 const node = 'gw-1-00000001';

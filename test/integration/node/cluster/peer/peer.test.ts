@@ -10,7 +10,7 @@ import pino from 'pino';
 import { createPeerClient, type PeerClient, type PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
+import { type ScratchAuthority, scratchAuthority } from './scratch-ca.ts';
 
 const SECOND = 'gw-2-00000002';
 const BODY_BYTES_MAX = 1024;

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
-import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
+import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';

@@ -11,14 +11,18 @@ import { Readable } from 'node:stream';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
 import {
   PeerError,
   type PeerRequestOptions,
   type PeerResponse,
 } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import type { CopyReply, ProgressNotification, Verdict } from '#node/cluster/shadow/local-wire.ts';
+import type {
+  CopyReply,
+  ProgressNotification,
+  Verdict,
+} from '#node/cluster/shadow/protocol/local-protocol.ts';
 import { type Shadow, startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';

@@ -14,16 +14,16 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
-import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
+import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { departedQueueIds, listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { buildHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { buildHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/quarantine-folder.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { FakeGateway } from './fake-cluster.ts';
 

@@ -10,14 +10,14 @@
  * part. A gateway may then also deliver a message that it does not own, but only while the other is unreachable.
  */
 import pino from 'pino';
-import type { FenceState } from '#node/cluster/shadow/fence-file.ts';
-import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
-import { OwnSpool } from '#node/cluster/shadow/own-spool.ts';
-import type { OwnState } from '#node/cluster/shadow/own-state.ts';
-import { StandbyCheck } from '#node/cluster/shadow/standby-check.ts';
-import { StandbyTakeover, type UnclaimedNotes } from '#node/cluster/shadow/standby-takeover.ts';
-import { Takeover } from '#node/cluster/shadow/takeover.ts';
-import { FOREVER_NS } from '#node/cluster/shadow/timing.ts';
+import { StandbyTakeover, type UnclaimedNotes } from '#node/cluster/shadow/holder/standby-takeover.ts';
+import { Takeover } from '#node/cluster/shadow/holder/takeover.ts';
+import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
+import { OwnSpool } from '#node/cluster/shadow/owner/own-spool.ts';
+import type { OwnState } from '#node/cluster/shadow/owner/own-state.ts';
+import { StandbyCheck } from '#node/cluster/shadow/owner/standby-check.ts';
+import type { FenceState } from '#node/cluster/shadow/protocol/fence-file.ts';
+import { FOREVER_NS } from '#node/cluster/shadow/protocol/timing.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type Random, randomOf, VirtualTime } from './virtual-time.ts';
 

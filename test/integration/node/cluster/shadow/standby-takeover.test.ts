@@ -9,7 +9,7 @@ import {
   buildHoldId,
   deleteQuarantineEntry,
   listQuarantineEntries,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findOwners } from '../../../../support/cluster/two-copies.ts';
 import { WaitingWorld } from './waiting-world.ts';

@@ -7,11 +7,11 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { queuedMessageWarnings } from '#node/admin/features/system/cluster/uncopied-messages.ts';
-import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
-import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
-import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
-import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
+import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { onHoldMarker } from '#node/cluster/shadow/protocol/progress.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
+import type { Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -19,7 +19,7 @@ import {
   buildHoldId,
   deleteQuarantineEntry,
   listQuarantineEntries,
-} from '#node/storage/spool/hold-folder.ts';
+} from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findCopies } from '../../../../support/cluster/two-copies.ts';
 import { until } from '../../../../support/gateway/until.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
-import { markRestored } from '#node/cluster/shadow/restored-spool.ts';
+import { markRestored } from '#node/cluster/shadow/owner/restored-spool.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findOwners, untilTwoCopies } from '../../../../support/cluster/two-copies.ts';
 import { until } from '../../../../support/gateway/until.ts';

@@ -1,4 +1,4 @@
-/** Child process of long-letters.test.ts: converts a message of a million characters to a PDF, and prints its page count. */
+/** Child process of long-messages.test.ts: converts a message of a million characters to a PDF, and prints its page count. */
 import type { Buffer } from 'node:buffer';
 import { htmlMail, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 

@@ -12,9 +12,9 @@ import {
   DAY,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { distributionPoints } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 
 const now = Date.now();

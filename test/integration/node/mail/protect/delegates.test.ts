@@ -11,7 +11,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
-import { userListDecider, userListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { readByPython } from '../../../../support/mail-reader.ts';

@@ -18,7 +18,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
-import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-ca.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 

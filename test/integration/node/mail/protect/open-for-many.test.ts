@@ -16,7 +16,7 @@ import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { chunkedContent, MAIL } from '../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsUser, CmsUsers } from '../../../../support/node/formats/crypto/cms/users.ts';
 import { mailOf, pgpEncrypted, pkcs7 } from './opening-stage.ts';
 
 const users = new CmsUsers();

@@ -11,9 +11,9 @@ import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.t
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';

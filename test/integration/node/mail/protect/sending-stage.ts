@@ -12,13 +12,13 @@ import type { SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { effectiveCommands } from '#domain/policy/key-commands.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
-import { type Delegation, delegationDecider, delegationStream } from '#domain/users/deputy.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { type Delegation, delegationDecider, delegationStream } from '#domain/users/delegation.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
@@ -46,7 +46,7 @@ import {
   scratchGateway,
   meta as scratchMeta,
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 
 export const alice = 'alice@example.org';
 

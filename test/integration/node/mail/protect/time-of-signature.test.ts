@@ -15,15 +15,15 @@ import {
   softwareSigner,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { recorded } from '../../../../support/projections/history.ts';
-import { clockOf, madeStamp } from '../../formats/crypto/time-stamp/made-stamp.ts';
+import { clockOf, madeStamp } from '../../formats/crypto/time-stamp/build-time-stamp.ts';
 import { bob, clearSigned, mailOf, type OpeningStage, openingStage, type ReadMail } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';

@@ -18,8 +18,8 @@ import {
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+} from '../../../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 
 const HOUR = 3_600_000;

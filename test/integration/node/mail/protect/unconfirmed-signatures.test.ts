@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { stripForged } from '#domain/mail/forged-status.ts';
-import { removeGatewayTags } from '#domain/mail/subject-tags.ts';
+import { stripForged } from '#domain/mail/status/forged-status.ts';
+import { removeGatewayTags } from '#domain/mail/status/subject-tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-authority.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-ca.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import {
   bob,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
-import { visitorMessageId } from '#domain/policy/conversation-marks.ts';
+import { visitorMessageId } from '#domain/policy/planning/conversation-marks.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import { alice, sendingStage } from './sending-stage.ts';

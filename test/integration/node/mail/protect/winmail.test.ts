@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import type { Copy } from '#domain/policy/plan.ts';
+import type { Copy } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { unpackCopy, unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import {

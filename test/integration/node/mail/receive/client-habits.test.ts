@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
 import { testDevice } from './test-device.ts';
 
 const MESSAGE = 'Subject: x\r\n\r\nHello\r\n';

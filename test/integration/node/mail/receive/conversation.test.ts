@@ -4,11 +4,11 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { until } from '../../../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n';
 

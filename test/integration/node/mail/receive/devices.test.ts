@@ -15,12 +15,12 @@ import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/dev
 import { createVerifier, sha256 } from '#node/platform/auth/scram.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { until } from '../../../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
 import { type TestDevice, testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';

@@ -4,8 +4,8 @@ import { createSocket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
 import { createDnsChecker } from '#node/mail/receive/connection-policy/dns-checks.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const A = 1;
 const MX = 15;

@@ -4,13 +4,13 @@ import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { recentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { until } from '../../../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
   spoolFolder,
 } from '../../../../support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const WAIT_MS = 30_000;
 

@@ -13,8 +13,8 @@ import {
   endAllChildren,
   receiveArguments,
 } from '../../../../support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { PROGRAM } from '../../../../support/program.ts';
 
 after(endAllChildren);

@@ -9,9 +9,9 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { runHaproxy } from '../../../../support/haproxy.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import { spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { PROXY_LOCAL, proxyV1, proxyV2 } from '../../../../support/proxy-header.ts';
 
 const [BALANCER, MAIL_SERVER, STRANGER] = ['127.0.0.2', '127.0.0.3', '127.0.1.9'];

@@ -15,8 +15,8 @@ import {
   childReceive,
   endAllChildren,
 } from '../../../../support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` }; // Where Debian keeps smtp-source.
 const run = (program: string, ...args: string[]): Promise<{ stdout: string }> => {

@@ -15,12 +15,12 @@ import { classifyProbeReply, createRecipientVerifier } from '#node/mail/receive/
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import { freePort } from '../../../../support/free-port.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 
 const asked = (hop: NextHop, address: string): number =>

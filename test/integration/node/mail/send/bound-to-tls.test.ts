@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
-import { listTlsBoundAddresses } from '#node/cluster/shadow/waiting-messages.ts';
+import { listTlsBoundAddresses } from '#node/cluster/shadow/owner/waiting-messages.ts';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';

@@ -1,7 +1,7 @@
 /** Queue commands for messages that have not had a first attempt, or are in the middle of one. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { listPartsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts';
 import { type QueueCommand, runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';

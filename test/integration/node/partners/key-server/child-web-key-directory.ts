@@ -10,11 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import {
-  ALICE,
-  BERT,
-  publishedUsers,
-} from '../../../../support/node/partners/key-server/published-people.ts';
+import { ALICE, BERT, publishedUsers } from '../../../../support/node/partners/key-server/published-users.ts';
 import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 

@@ -8,7 +8,7 @@ import {
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../support/node/partners/key-server/published-people.ts';
+} from '../../../../support/node/partners/key-server/published-users.ts';
 import {
   type RunningKeyServer,
   runningKeyServer,

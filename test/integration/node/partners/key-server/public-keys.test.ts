@@ -9,7 +9,7 @@ import { generateKey, revokeKey } from 'openpgp';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toPublishedKey } from '#node/partners/key-server/backend/key-excerpt.ts';
@@ -20,7 +20,7 @@ import {
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../support/node/partners/key-server/published-people.ts';
+} from '../../../../support/node/partners/key-server/published-users.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 
 const YEAR_MS = 365 * 86_400_000;

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {

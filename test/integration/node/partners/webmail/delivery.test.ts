@@ -11,7 +11,7 @@ import { openWebmailConnection } from '#node/mail/send/connections/webmail-conne
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';

@@ -10,7 +10,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { type SmimeKeys, userDecider, userStream } from '#domain/users/person.ts';
+import { type SmimeKeys, userDecider, userStream } from '#domain/users/user.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
@@ -18,8 +18,8 @@ import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-ver
 import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { userDecider } from '#domain/users/person.ts';
+import { userDecider } from '#domain/users/user.ts';
 import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { renewOpenPgpKeys } from '#node/pki/ca/renewal.ts';

@@ -17,7 +17,7 @@ import {
 } from '#domain/pki/certificates/external-request.ts';
 import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
-import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
 import { forecastOrders } from '#node/admin/features/pki/authorities/issuer-policy.ts';
 import type { Undated } from '#node/admin/server/api/service-deps.ts';
@@ -32,9 +32,9 @@ import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrol
 import { enrolDueUsers } from '#node/pki/ca/external-enrolment-job.ts';
 import { needsOrder } from '#node/pki/ca/external-orders.ts';
 import { listDueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
-import { requestForUser } from '#node/pki/ca/person-csr.ts';
 import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
+import { requestForUser } from '#node/pki/ca/user-csr.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
 import {

@@ -10,8 +10,8 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { findIssuingCa, latestCrl, type OwnCa, readCa, readIssuingCas } from '#node/pki/ca/own-authority.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { findIssuingCa, latestCrl, type OwnCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   meta,
   type ScratchGateway,

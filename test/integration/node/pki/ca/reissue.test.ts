@@ -10,7 +10,7 @@ import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/ce
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
+import { latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
 import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type KeyRecord, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { fingerprintToKeyId, listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';

@@ -6,9 +6,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { userDecider, userStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { findIssuingCa, readCa } from '#node/pki/ca/own-authority.ts';
+import { findIssuingCa, readCa } from '#node/pki/ca/own-ca.ts';
 import { renewIntermediateCas, renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';

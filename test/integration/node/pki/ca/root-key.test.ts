@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { createCaSigner, readCa } from '#node/pki/ca/own-authority.ts';
+import { createCaSigner, readCa } from '#node/pki/ca/own-ca.ts';
 import { startServerCertificates } from '#node/pki/ca/process-certificates.ts';
 import { publicKeyPath, watchCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { ReadModels } from '#projections/read-models.ts';

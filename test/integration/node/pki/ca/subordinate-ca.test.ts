@@ -15,8 +15,8 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   meta,
   type ScratchGateway,

@@ -12,7 +12,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { findLogFormat } from '#domain/kernel/log-format.ts';
-import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { isImported, type KeyDetails, keyStream } from '#domain/pki/keys/key-record.ts';
 import {
   HSM_OPENPGP_ALGORITHMS,

@@ -14,7 +14,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 
 const nowMs = Date.now();

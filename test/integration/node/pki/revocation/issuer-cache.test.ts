@@ -19,7 +19,7 @@ import {
   pem,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 
 const top = root();

@@ -16,7 +16,7 @@ import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { createCertificateId, isSameId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
-import { createCaSigner, findIssuingCa } from '#node/pki/ca/own-authority.ts';
+import { createCaSigner, findIssuingCa } from '#node/pki/ca/own-ca.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -27,7 +27,7 @@ import {
   publicDer,
   root as strangeRoot,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 import { meta, type ValidateStage, validateStage } from './validate-stage.ts';
 

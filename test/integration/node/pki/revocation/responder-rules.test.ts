@@ -28,10 +28,10 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { distributionPoints, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints, makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { localStatusPorts } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { localStatusPorts } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const OF_RESPONDER = 'http://ca.example/responder.crl';
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` can only use the real time.

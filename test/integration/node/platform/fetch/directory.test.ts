@@ -11,8 +11,12 @@ import {
   startSlapd,
   userLdif,
 } from '../../../../support/gateway/slapd.ts';
-import { DAY, root, userCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import {
+  DAY,
+  root,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
 
 const loopback = allowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1_000_000 };

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
-import { SocketInUseError } from '#node/platform/ipc/own-socket.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
+import { SocketInUseError } from '#node/platform/ipc/unix-listener.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ipc-'));

@@ -6,7 +6,7 @@ import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { unpackWinmail } from '#domain/formats/tnef/unpack-mail.ts';
+import { unpackWinmail } from '#domain/formats/tnef/unpack-winmail.ts';
 
 const HEAD = [
   'From: Jo Doe <jo@example.com>',

@@ -1,8 +1,8 @@
 /** Sample messages for a `runningWeb` with mail flow, sent through its listeners. */
 import { randomUUID } from 'node:crypto';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { OpensslCa } from '#test/support/gateway/openssl-authority.ts';
+import type { OpensslCa } from '#test/support/gateway/openssl-ca.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import type { RunningWeb } from './running-web.ts';

@@ -1,7 +1,7 @@
 /** Sample data for `runningWeb`, recorded through the real commands. */
 import { generateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
@@ -16,7 +16,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '#test/support/node/formats/crypto/x509/made-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { SETTINGS as SMALL_KEYS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import type { RunningWeb } from './running-web.ts';
 

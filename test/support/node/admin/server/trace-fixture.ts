@@ -2,7 +2,7 @@
 
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 

@@ -1,6 +1,6 @@
 /** Reads a document and collects what the sink receives. */
 import { readDocument } from '#node/formats/documents/read-document.ts';
-import type { DocumentLimits } from '#node/formats/documents/reading.ts';
+import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 
 export async function read(content: Uint8Array | string, limits: Partial<DocumentLimits> = {}) {
   let text = '';

@@ -16,7 +16,7 @@ import type { SharedSettings } from '#node/partners/webmail/protocol/shared-sett
 import { type FailedSignIns, openFailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { type MailboxItem, MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
-import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';

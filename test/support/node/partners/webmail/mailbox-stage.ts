@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { extractMessageContent } from '#domain/partners/pdf/mail-content.ts';
+import { extractMessageContent } from '#domain/partners/pdf/message-content.ts';
 import { mailboxName } from '#domain/partners/webmail/mailbox-name.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse, stringify } from 'yaml';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';

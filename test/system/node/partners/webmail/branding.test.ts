@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
 import { testBrowser } from '../../../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../../../support/e2e/look.ts';
+import { accessible, fitsWidth } from '../../../../support/e2e/page-checks.ts';
 import { type Visitor, visitorAt } from '../../../../support/gateway/webmail-stage.ts';
 import { softwarePasskey } from '../../../../support/node/admin/server/software-passkey.ts';
 import { largeLogo } from '../../../../support/node/formats/pdf/large-logo.ts';

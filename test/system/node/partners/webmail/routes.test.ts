@@ -13,7 +13,7 @@ import { after, before, describe, it, mock } from 'node:test';
 import type { FastifyInstance } from 'fastify';
 import { SESSION_METHODS, type SessionPort } from '#node/partners/webmail/session/session-calls.ts';
 import { serveSession } from '#node/partners/webmail/session/session-server.ts';
-import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { Visitor } from '../../../../support/gateway/webmail-stage.ts';

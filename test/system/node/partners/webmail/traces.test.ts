@@ -12,14 +12,14 @@ import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { deriveMailboxName } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { filledForm } from '../../../../support/gateway/compose-form.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type WebmailServer, webmailServer } from '../../../../support/gateway/webmail-server.ts';
 import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
-import { filledForm } from '../../../../support/gateway/written-form.ts';
 import {
   settingsNamed,
   type TestCourier,

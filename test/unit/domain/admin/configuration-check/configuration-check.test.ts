@@ -7,14 +7,14 @@ import {
   type ServerProblem,
 } from '#domain/admin/configuration-check/configuration-check.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { withDemoRules } from '#domain/policy/demo-rules.ts';
-import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
+import { type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { withDemoRules } from '#domain/policy/templates/demo-rules.ts';
 import {
   ruleChoicesSchema,
   ruleSetFromChoices,
   WITHOUT_KEY_CHOICES,
-} from '#domain/policy/rule-set-choices.ts';
+} from '#domain/policy/templates/rule-set-choices.ts';
 
 const CLINIC = { domain: 'clinic.de', hasPublicCa: { author: false, domain: false } };
 const WORKING: ConfigurationFacts = {

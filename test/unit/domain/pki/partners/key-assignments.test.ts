@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keyAssignmentDecider, stripSubaddress } from '#domain/pki/partners/key-assignments.ts';
-import { KeyAssignmentsProjection } from '#projections/reach.ts';
+import { KeyAssignmentsProjection } from '#projections/key-assignments.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import { specification } from '../../specification.ts';
 

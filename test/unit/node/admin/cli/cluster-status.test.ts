@@ -6,7 +6,7 @@ import { isClusterAlert } from '#node/admin/features/monitoring/status/cluster-a
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
+import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 import {
   degraded,

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { createDrainService } from '#node/admin/features/system/cluster/departures.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { REASON, type RecordedCluster, recordedCluster } from '../../cluster/membership/recorded-cluster.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { createClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { createFlowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { openFlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';

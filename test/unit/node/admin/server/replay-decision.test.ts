@@ -1,11 +1,15 @@
 /** Replay compares decisions, not their wording. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import {
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { replayDecision, type TracedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import { mail, partner } from '../../../domain/policy/facts.ts';
 

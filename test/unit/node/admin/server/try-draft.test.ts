@@ -1,12 +1,16 @@
 /** What a draft would change for one recorded message. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import type { DecisionView } from '#domain/policy/decide.ts';
-import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
-import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import type { DecisionView } from '#domain/policy/planning/decide.ts';
+import {
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_SCHEMA } from '#domain/policy/rules/rule-set-record.ts';
 import { getLosses } from '#node/admin/features/policy/records/changed-decision.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import {

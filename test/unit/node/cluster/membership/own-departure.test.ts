@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { Departure, DepartureGoal } from '#domain/cluster/departure.ts';
 import { OwnDeparture } from '#node/cluster/membership/member/own-departure.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluster.ts';
 

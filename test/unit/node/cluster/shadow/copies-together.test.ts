@@ -11,16 +11,16 @@ import {
   type PeerRequestOptions,
   type PeerResponse,
 } from '#node/cluster/peer/link/peer-client.ts';
-import { createCopySender } from '#node/cluster/shadow/copy-requests.ts';
-import { type CopyRoutesPorts, copyRoutes } from '#node/cluster/shadow/copy-routes.ts';
-import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
+import { type CopyRoutesPorts, copyRoutes } from '#node/cluster/shadow/holder/copy-routes.ts';
+import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
+import { createCopySender } from '#node/cluster/shadow/owner/copy-requests.ts';
 import {
   COPIES_HEADER,
   COPIES_MAX,
   EPOCH_HEADER,
   STATUSES_HEADER,
-} from '#node/cluster/shadow/shadow-protocol.ts';
-import { HOLDER_TIMEOUT_MS } from '#node/cluster/shadow/timing.ts';
+} from '#node/cluster/shadow/protocol/shadow-protocol.ts';
+import { HOLDER_TIMEOUT_MS } from '#node/cluster/shadow/protocol/timing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
-import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import { createTakeoverPromises } from '#node/cluster/shadow/promises.ts';
-import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { PROMISE_MS_MAX } from '#node/cluster/shadow/timing.ts';
+import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
+import { createTakeoverPromises } from '#node/cluster/shadow/holder/takeover-promises.ts';
+import { PROMISE_MS_MAX } from '#node/cluster/shadow/protocol/timing.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 

@@ -2,6 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
+import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
+import {
+  contentQueryProblems,
+  resolveContentQuery,
+} from '#domain/policy/conditions/written-content-query.ts';
 import {
   COUNT_MAX,
   type ContentCounts,
@@ -9,8 +14,6 @@ import {
   DETECTORS,
   type Detector,
 } from '#domain/policy/content/content-query.ts';
-import { compileNamedLists } from '#domain/policy/named-lists.ts';
-import { contentQueryProblems, resolveContentQuery } from '#domain/policy/written-content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 
 const SEED = 4711;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { MARK } from '#domain/policy/conversation-marks.ts';
+import { MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import { findConversation } from '#node/mail/protect/requests/conversations.ts';
 

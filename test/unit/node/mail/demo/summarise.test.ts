@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
+import { buildNotice } from '#domain/mail/notices/notice.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
 import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';

@@ -4,15 +4,15 @@ import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { subjectTopicKey } from '#domain/mail/thread-keys.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { MARK } from '#domain/policy/conversation-marks.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/rule-set-choices.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
@@ -32,7 +32,7 @@ import {
   SUBJECT,
   sieveReply,
 } from '../../../../support/node/mail/protect/automatic-messages.ts';
-import { factsAbout } from '../../../../support/node/mail/protect/known-people.ts';
+import { factsAbout } from '../../../../support/node/mail/protect/known-users.ts';
 
 const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
 const HOSPITAL = chosen({ content: ['health'] });

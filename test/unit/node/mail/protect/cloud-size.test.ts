@@ -1,7 +1,7 @@
 /** A message that a cloud would reject as too large is not encrypted first. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import type { Protector } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import { withCloudSizeLimit } from '#node/mail/protect/pipeline/protect/protect.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { idKey } from '#domain/users/aliases.ts';
 import { packEntries } from '#domain/users/list-entry.ts';
-import { userListDecider } from '#domain/users/people-list.ts';
+import { userListDecider } from '#domain/users/user-list.ts';
 import { entitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
 import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Deliveries } from '#node/storage/trace/deliveries.ts';

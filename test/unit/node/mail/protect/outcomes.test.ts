@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
-import { extractNotices, mergeProgress } from '#node/cluster/shadow/progress.ts';
+import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
+import { extractNotices, mergeProgress } from '#node/cluster/shadow/protocol/progress.ts';
 import { unfinishedOutcomes } from '#node/mail/protect/pipeline/handover/outcome.ts';
 import {
   openOutcomes,

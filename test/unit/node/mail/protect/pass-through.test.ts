@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { compileRuleSet } from '#domain/policy/compile.ts';
-import { MARK } from '#domain/policy/conversation-marks.ts';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { passUnchanged } from '#node/mail/protect/pipeline/enqueue/pass-through.ts';
@@ -17,7 +17,7 @@ import {
   OUTSIDER,
   sieveReply,
 } from '../../../../support/node/mail/protect/automatic-messages.ts';
-import { factsAbout } from '../../../../support/node/mail/protect/known-people.ts';
+import { factsAbout } from '../../../../support/node/mail/protect/known-users.ts';
 
 type Arguments = Parameters<typeof passUnchanged>;
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { directClaim } from '#domain/mail/author.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { createRuleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type PolicyScope, resolvePolicyScope } from '#node/mail/protect/requests/policy-scope.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { isPresumedProtected } from '#node/mail/protect/requests/conversations.ts';
 
 const gatewayThatIsBehind = {

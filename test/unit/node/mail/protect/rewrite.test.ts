@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
-import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
-import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
+import { onHoldMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import {
   listUnsentSystemMail,
   packSystemMail,

@@ -5,7 +5,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 it('includes the issuer that signed it, not another with the same name', () => {

@@ -11,7 +11,7 @@ import { after, describe, it } from 'node:test';
 import pino from 'pino';
 import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
 import { createCrlCache } from '#node/pki/revocation/crl-cache.ts';
-import { KnownCas } from '#node/pki/revocation/known-authorities.ts';
+import { KnownCas } from '#node/pki/revocation/known-cas.ts';
 import { createLocalCrls } from '#node/pki/revocation/local-crls.ts';
 import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
@@ -20,9 +20,9 @@ import {
   pem,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { type CrlShape, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { type CrlShape, makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { NO_FOLDER } from '../../../../support/node/pki/revocation/local-validation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -9,8 +9,8 @@ import {
   NOW,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
 import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 const PARTNERS = 5_000;

@@ -15,14 +15,14 @@ import {
   NOW,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { localStatusPorts, NO_FOLDER } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { localStatusPorts, NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const HOUR = 3_600_000;
 const CRL = 'http://ca.example/ca.crl';

@@ -13,9 +13,9 @@ import {
   makeCertificate,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
 const at = Date.now();

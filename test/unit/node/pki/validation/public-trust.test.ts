@@ -18,9 +18,9 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
 import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { rootStore, toRootList } from '../../../../support/node/pki/root-store.ts';
 import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 

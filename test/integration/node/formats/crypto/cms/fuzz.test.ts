@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
+import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import {
   encodeDer,
@@ -26,7 +26,7 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { cpuMs } from '../../../../../support/cpu-clock.ts';
 import { fuzzCases, fuzzSeed } from '../../../../../support/fault/mutation.ts';
 import { chunkedContent, MAIL, open } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5652);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
+import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
@@ -16,7 +16,7 @@ import {
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);

@@ -15,7 +15,7 @@ import {
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const alice = users.person('rsa-2048');

@@ -22,7 +22,7 @@ import {
   makeCertificate,
   root,
   type TestCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { keyEventRef, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
 
 const top = root();

@@ -11,7 +11,7 @@ import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
 import { chunkedContent, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));

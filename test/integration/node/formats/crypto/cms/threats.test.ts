@@ -40,7 +40,7 @@ import {
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);

@@ -3,9 +3,9 @@ import { createSecretKey, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { createMessage, decrypt, encrypt, enums, generateKey, type PrivateKey, readMessage } from 'openpgp';
 import { decryptAead, encryptAead } from '#node/formats/crypto/openpgp/aead-data.ts';
+import { ChunkReader } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
-import { ChunkReader } from '#node/formats/crypto/openpgp/pieces.ts';
 import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };

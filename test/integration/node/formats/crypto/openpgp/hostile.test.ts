@@ -15,12 +15,12 @@ import {
   SymmetricallyEncryptedDataPacket,
   sign,
 } from 'openpgp';
-import type { LayerReport } from '#domain/mail/verdict.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { type DecryptionResult, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/pieces.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import {

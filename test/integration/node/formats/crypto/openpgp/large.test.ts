@@ -5,15 +5,15 @@ import { after, before, describe, it } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
 import { createMessage, enums, generateKey, sign } from 'openpgp';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp, openToScratch } from '#node/formats/crypto/openpgp/open.ts';
-import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import {
   BLOCK_BYTES_MAX,
   createMemoryScratch,
   IN_MEMORY_BYTES_MAX,
   splitIntoBlocks,
-} from '#node/formats/crypto/openpgp/pieces.ts';
+} from '#node/formats/crypto/openpgp/chunks.ts';
+import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
+import { openOpenPgp, openToScratch } from '#node/formats/crypto/openpgp/open.ts';
+import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';

@@ -4,7 +4,7 @@ import { randomBytes, sign } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
+import type { RevokedSerial } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   bitString,
   boolean,
@@ -23,11 +23,6 @@ import { checkCrlStatus, toVerifiedCrl, type VerifiedCrl } from '#node/formats/c
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import {
-  LARGE_CRL_ENTRIES,
-  manyCrlEntries,
-  sampleSerials,
-} from '../../../../../support/node/formats/crypto/x509/large-crl.ts';
-import {
   DAY,
   extension,
   inFolder,
@@ -38,7 +33,12 @@ import {
   root,
   softwareSigner,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import {
+  LARGE_CRL_ENTRIES,
+  manyCrlEntries,
+  sampleSerials,
+} from '../../../../../support/node/formats/crypto/x509/large-crl.ts';
 
 const ca = root();
 const alice = userCertificate(ca);

@@ -19,7 +19,7 @@ import {
   root,
   softwareSigner,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 const CASES = 2000;
 const SEED = fuzzSeed(5280);

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { rootProfileViolations } from '#node/formats/crypto/x509/authority-profile.ts';
+import { rootProfileViolations } from '#node/formats/crypto/x509/ca-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
+import { issueRoot } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import {
   issueMailCertificate,
   type MailCertificateRequest,
@@ -30,7 +30,7 @@ import {
   publicDer,
   root,
   softwareSigner,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 const keys: Record<string, KeyObject> = {
   rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey,

@@ -23,8 +23,8 @@ import {
   root,
   smtpUtf8,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { type Chain, type Row, testChains } from './judged-chains.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { type Chain, type Row, testChains } from './chain-validators.ts';
 
 const dns = (name: string): DerNode => implicit(2, ia5String(name));
 const uri = (text: string): DerNode => implicit(6, ia5String(text));

@@ -16,7 +16,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 interface Ask {
   readonly usage?: MailUsage | null;

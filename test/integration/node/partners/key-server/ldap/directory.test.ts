@@ -15,7 +15,7 @@ import {
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../../support/node/partners/key-server/published-people.ts';
+} from '../../../../../support/node/partners/key-server/published-users.ts';
 
 let users: PublishedUsers;
 let directory: RunningDirectory;

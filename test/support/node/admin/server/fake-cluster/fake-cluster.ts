@@ -9,7 +9,7 @@ import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-ser
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { planReplacement, toReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { RunningWeb } from '../running-web.ts';
 import { leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
 import { fakeDrill } from './fake-drill.ts';

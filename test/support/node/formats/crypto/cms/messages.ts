@@ -1,12 +1,12 @@
 /** Sample messages and API shortcuts for the CMS tests. */
 
-import type { WeakCipher } from '#domain/policy/rule-set.ts';
+import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { type Content, toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SignRequest } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { CmsUser, CmsUsers } from './people.ts';
+import type { CmsUser, CmsUsers } from './users.ts';
 
 export const MAIL = Buffer.from(
   'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, and a line of text.\r\nAnd another one.\r\n',

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { encodeDer, enumerated, integer, sequence, time } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { extension } from './made-certificate.ts';
+import { extension } from './build-certificate.ts';
 
 export const LARGE_CRL_ENTRIES = 450_000;
 

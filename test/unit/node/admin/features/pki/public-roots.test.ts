@@ -25,7 +25,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { ccadbReport, ccadbTlsReport } from '../../../../../support/node/pki/root-lists.ts';
 import { rootStore, toRootList } from '../../../../../support/node/pki/root-store.ts';
 import { recorded, type TestEvent } from '../../../../../support/projections/history.ts';

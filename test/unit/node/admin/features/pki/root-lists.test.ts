@@ -10,7 +10,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
 
 const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { z } from 'zod';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { describeApi } from '#node/admin/server/describe-api.ts';
 import { isOpenToTokens, scopesAllowing } from '#node/admin/server/rest/token-scope.ts';

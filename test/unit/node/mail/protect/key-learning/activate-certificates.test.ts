@@ -21,8 +21,8 @@ import {
   reencoded,
   root,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { localValidation } from '../../../../../support/node/pki/revocation/validation-here.ts';
+} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '../../../../../support/node/pki/revocation/local-validation.ts';
 import { recorded } from '../../../../../support/projections/history.ts';
 
 const at = Date.now();

@@ -10,7 +10,7 @@ import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantin
 import { buildQueueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
 import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watcher.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/hold-folder.ts';
+import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import {
   boxPrivateKey,
   newBoxKey,

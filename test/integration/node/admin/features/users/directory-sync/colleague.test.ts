@@ -37,7 +37,7 @@ import {
   DAY,
   makeCertificate,
   root,
-} from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 import { meta } from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
 import { type SendingStage, sendingStage } from '../../../../mail/protect/sending-stage.ts';
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';

@@ -43,7 +43,7 @@ import {
   DAY,
   root,
   userCertificate,
-} from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+} from '../../../../../../support/node/formats/crypto/x509/build-certificate.ts';
 
 const STAFF = `OU=Staff,${AD_BASE}`;
 const MEMBERS = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
 import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';

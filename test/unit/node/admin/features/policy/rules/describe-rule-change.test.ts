@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import type { Rule } from '#domain/policy/rule.ts';
-import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
 
 const COPY: Rule = {

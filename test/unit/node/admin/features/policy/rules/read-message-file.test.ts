@@ -1,8 +1,8 @@
 /** Parsing the message files that operators upload, and the errors for invalid ones. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { dryRunMessage, readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
 
 const read = (text: string) => {

@@ -1,0 +1,153 @@
+/**
+ * Groups the per-recipient copies that can be sent as one message: those with the same outcome and version (the content as
+ * decrypted for that recipient), provided no Bcc recipient is revealed.
+ */
+
+import { addressKey, findByAddress } from '#domain/formats/address/address.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { PlannedMail, Version } from './stages.ts';
+import { conversionTokens } from './status/conversions.ts';
+
+export interface CopyGroup {
+  readonly index: number;
+  /** The position of `copy` in the plans of `plannedFor`. */
+  readonly pass: number;
+  readonly copy: Copy;
+  readonly version: Version;
+  /** The addresses that the message is delivered to. */
+  readonly recipients: readonly EnvelopeRecipient[];
+  /** Whose keys it is encrypted to: the original envelope recipients (even if it is redirected), or `protectFor`. */
+  readonly encryptTo: readonly string[];
+  /** The recipients whose plans produced this copy. */
+  readonly plannedFor: readonly string[];
+  /** An additional copy, such as for an archive or a delegate, besides the one that the recipient gets. */
+  readonly isExtraCopy?: true;
+  /** The link that replaces the attachments in `version`. */
+  readonly filesLink?: string;
+}
+
+/** Each function returns equal strings for recipients who can share a message. */
+export interface RecipientTraits {
+  /** The S/MIME algorithms that the recipient supports. */
+  algorithms(recipient: string): string;
+  /** The language of the status. */
+  language(recipient: string): string;
+  /** The organisation whose rules apply. Organisations never share a copy. */
+  organisation(recipient: string): string;
+}
+
+interface PartialGroup extends Pick<CopyGroup, 'pass' | 'copy' | 'version' | 'isExtraCopy'> {
+  readonly recipients: Map<string, EnvelopeRecipient>;
+  readonly encryptTo: Set<string>;
+  readonly plannedFor: string[];
+}
+
+/**
+ * Groups are ordered by pass and then by recipient, so that an archive copy is sent first. The recipients in `separate`
+ * share their own copy with nobody.
+ */
+export function groupCopies(
+  mail: PlannedMail,
+  traits: RecipientTraits,
+  separate: ReadonlySet<string> = new Set(),
+): CopyGroup[] {
+  const groups = new Map<string, PartialGroup>();
+  const toUndecrypted = undecryptedVersions(mail);
+  const versions = new Map<Version, number>();
+  const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
+  for (let pass = 0; pass < passes; pass++) {
+    for (const plan of mail.plans) {
+      const copy = plan.copies[pass];
+      const decrypted = mail.versions.get(plan.recipient);
+      if (!copy || !decrypted) continue;
+      const version = copy.decrypt && !copy.untouched ? decrypted : toUndecrypted(decrypted);
+      if (!versions.has(version)) versions.set(version, versions.size);
+      const { sign, encrypt } = copy.protection;
+      const reader = keyOwner(copy, plan.recipient);
+      const algorithms = (contentEncryption(encrypt) ?? sign) === 'smime' ? traits.algorithms(reader) : '';
+      const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
+      const isExtra = isAdditionalCopy(copy, plan);
+      const key = JSON.stringify([
+        pass,
+        versions.get(version),
+        groupKey(mail, reader, copy),
+        algorithms,
+        language,
+        traits.organisation(plan.recipient),
+        isExtra,
+        copy.deliverTo === plan.recipient && separate.has(plan.recipient) && addressKey(plan.recipient),
+        mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
+      ]);
+      const group: PartialGroup = groups.get(key) ?? {
+        pass,
+        copy,
+        version,
+        recipients: new Map(),
+        encryptTo: new Set(),
+        plannedFor: [],
+        ...(isExtra && { isExtraCopy: isExtra }),
+      };
+      groups.set(key, group);
+      const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);
+      if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
+      group.encryptTo.add(reader);
+      group.plannedFor.push(plan.recipient);
+    }
+  }
+  return [...groups.values()].map((group, index) => ({
+    ...group,
+    recipients: [...group.recipients.values()],
+    encryptTo: [...group.encryptTo],
+    index,
+  }));
+}
+
+/** Whose keys protect the copy: the recipient's, unless someone else reads it in their place. */
+export const keyOwner = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
+  protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
+
+const isAdditionalCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
+  deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
+
+/**
+ * Delivery reports name the original recipient, wherever the copy goes (RFC 3464 §4.2), and follow that recipient's
+ * NOTIFY parameter.
+ */
+function toEnvelopeRecipient({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
+  const original = findByAddress(header.envelope.recipients, address) ?? { address };
+  if (copy.deliverTo === address) return original;
+  return { ...original, address: copy.deliverTo, knownAs: original.knownAs ?? address };
+}
+
+/** Maps each decrypted version to a single object with the octets as received and the verdict from decryption. */
+function undecryptedVersions(mail: PlannedMail): (version: Version) => Version {
+  const cache = new Map<Version, Version>();
+  return (version) => {
+    if (!version.opened) return version;
+    const result = cache.get(version) ?? {
+      octets: mail.octets,
+      entity: mail.entity,
+      verdict: version.verdict,
+      opened: false,
+    };
+    cache.set(version, result);
+    return result;
+  };
+}
+
+function groupKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
+  const { deliverTo, ...rest } = copy;
+  const redirectTarget = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
+  // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
+  const encrypt = contentEncryption(copy.protection.encrypt);
+  // A PDF password belongs to one sender and recipient, and a mailbox or a link to it belongs to one owner.
+  const needsOwnCopy =
+    encrypt === 'pdf' ||
+    encrypt === 'webmail' ||
+    copy.linksFiles === true ||
+    (encrypt !== null && !mail.visible.has(addressKey(recipient)));
+  // An address that is listed twice, in any letter case, has one mailbox and gets the message once.
+  const owner = encrypt === 'webmail' ? addressKey(recipient) : recipient;
+  return [rest, redirectTarget, needsOwnCopy ? owner : ''];
+}

@@ -1,0 +1,224 @@
+/**
+ * Disarms (sanitises) active content (HTML, and XML that renders as a page) in a decrypted message that had no integrity
+ * protection.
+ *
+ * File names are kept, and all other parts are preserved byte for byte. The caller attaches the original of each HTML
+ * part as plain text. Content that cannot be disarmed (SVG, very large HTML) becomes an attachment that opens as text.
+ * XML data keeps its type but is no longer shown inline.
+ */
+import { Buffer } from 'node:buffer';
+import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
+import { getFileName, isWinmail } from '#domain/formats/mime/attachment.ts';
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
+import { firstValue, structuredField } from '#domain/formats/mime/header.ts';
+import { terminatedField } from '#domain/formats/mime/normalise-field.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { type MimeEntity, PARTS_MAX, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
+import { disarmHtml } from './html-disarm.ts';
+
+/** HTML is held in memory while it is disarmed. A newsletter has about 100 KiB, a years-long thread 1 MiB. */
+const HTML_OCTETS_MAX = 4 * 1024 * 1024;
+
+const isHtml = (type: string): boolean => type === 'text/html' || type === 'application/xhtml+xml';
+/** Includes XML, which clients may render and which can also load remote content. */
+export const isActiveContent = (type: string): boolean =>
+  isHtml(type) || type === 'image/svg+xml' || type === 'text/xml' || type === 'application/xml';
+
+/** The originals are held in memory until they are attached. */
+const ORIGINALS_OCTETS_MAX = 8 * HTML_OCTETS_MAX;
+/** Reserved for the multipart around the originals, and for attachments added by later stages. */
+const PARTS_RESERVED = 10;
+
+export interface DisarmedMessage {
+  readonly pieces: Iterable<Uint8Array>;
+  /** Exact copies of the HTML parts that changed, or of the attached messages that contain them. */
+  readonly originals: readonly SmallFile[];
+  /** The reader sees something other than what the sender wrote. */
+  readonly isAltered: boolean;
+}
+
+type PartRewrite = readonly [part: MimeEntity, pieces: () => Iterable<Uint8Array>];
+
+/** Null when nothing is left to disarm. `isOpaque`: other parts that a client could render, such as `winmail.dat`. */
+export function disarmMessage(
+  octets: Octets,
+  root: MimeEntity,
+  isOpaque: (part: MimeEntity) => boolean = () => false,
+): DisarmedMessage | null {
+  const entities = [...walkEntities(root)];
+  const parts = entities.filter(
+    (part) =>
+      part.children.length === 0 &&
+      (isActiveContent(part.contentType.value) || isOpaque(part) || hidesMarkup(octets, part)),
+  );
+  if (parts.length === 0) return null;
+  const imageIds = collectImageIds(entities);
+  // Outermost first. A second copy of a large one could exceed the size limit of the next hop.
+  const messages = entities.filter(
+    ({ contentType, bodyStart, end }) =>
+      contentType.value.startsWith('message/') && end - bodyStart <= HTML_OCTETS_MAX,
+  );
+  const savedMessages = new Set<MimeEntity>();
+  const rewrites: PartRewrite[] = [];
+  const originals: SmallFile[] = [];
+  let isAltered = false;
+  let remainingOctets = ORIGINALS_OCTETS_MAX;
+  for (const part of parts) {
+    const type = part.contentType.value;
+    const sizeBytes = part.end - part.bodyStart;
+    const isWithinLimits =
+      sizeBytes <= Math.min(HTML_OCTETS_MAX, remainingOctets) &&
+      entities.length + originals.length < PARTS_MAX - PARTS_RESERVED;
+    if (isHtml(type) && isWithinLimits) {
+      const original = concatChunks(decodedBody(octets, part));
+      const html = utf8Bytes(disarmHtml(decodePartText(original, part), imageIds));
+      if (isDisarmed(part, original, html)) continue;
+      const message = messages.find(({ start, end }) => start < part.start && part.end <= end);
+      if (message && !savedMessages.has(message) && message.end - message.bodyStart <= remainingOctets) {
+        savedMessages.add(message);
+        remainingOctets -= message.end - message.bodyStart;
+        originals.push(originalFile(message, concatChunks(decodedBody(octets, message)), originals.length));
+      } else if (!message || !savedMessages.has(message)) {
+        remainingOctets -= sizeBytes;
+        originals.push(originalFile(part, original, originals.length));
+      }
+      rewrites.push([part, () => encodePart(buildPartHeader(part, 'text/html', 'utf-8', ''), [html])]);
+      isAltered = true;
+    } else if (!XML.test(type) || rendersAsPage(octets, part)) {
+      const header = buildPartHeader(part, 'application/octet-stream', null, '.txt'); // With this extension, it also opens as text when saved.
+      rewrites.push([part, () => encodePart(header, decodedBody(octets, part))]);
+      isAltered = true;
+    } else rewrites.push([part, () => asAttachment(octets, part)]);
+  }
+  return rewrites.length === 0 ? null : { pieces: rewrite(octets, root, rewrites), originals, isAltered };
+}
+
+const isEncodedComposite = ({ children, defects }: MimeEntity): boolean =>
+  children.length === 0 && defects.includes('encoded-composite');
+
+/** An attached message in base64 is a leaf of the tree, but mail clients decode it and show its HTML. */
+function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
+  if (!isEncodedComposite(part)) return false;
+  if (!part.contentType.value.startsWith('message/') || part.end - part.bodyStart > ORIGINALS_OCTETS_MAX)
+    return true;
+  const inner = parseMime(toOctets(concatChunks(decodedBody(octets, part))));
+  return (
+    inner.kind === 'failed' ||
+    [...walkEntities(inner.mail)].some(
+      (entity) =>
+        isActiveContent(entity.contentType.value) || isWinmail(entity) || isEncodedComposite(entity),
+    )
+  );
+}
+
+const XML = /^(?:text|application)\/xml$/;
+
+/** A part of a message is disarmed when it is decrypted, and again with the whole message. */
+const isDisarmed = (
+  { contentType, header, encoding }: MimeEntity,
+  original: Uint8Array,
+  html: Uint8Array,
+): boolean =>
+  contentType.value === 'text/html' &&
+  contentType.parameters.get('charset') === 'utf-8' &&
+  header.fields.filter(({ key }) => key === 'content-type' || key === 'content-transfer-encoding').length ===
+    2 &&
+  encoding === 'base64' &&
+  Buffer.compare(original, html) === 0;
+
+/** HTML also refers to an image by its Content-Location (RFC 2557), and Outlook ignores the case of a Content-ID. */
+function collectImageIds(entities: readonly MimeEntity[]): Map<string, string> {
+  const ids = new Map<string, string>();
+  for (const { contentType, header } of entities) {
+    const id = firstValue(header, 'content-id')?.replace(/^<|>$/g, '');
+    const type = contentType.value;
+    if (id === undefined || !/^image\/|^application\/octet-stream$/.test(type) || isActiveContent(type))
+      continue;
+    const location = firstValue(header, 'content-location')?.replace(/\s+/g, '');
+    for (const alias of [location, `cid:${id.toLowerCase()}`])
+      if (alias && !ids.has(alias)) ids.set(alias, id);
+    ids.set(`cid:${id}`, id);
+  }
+  return ids;
+}
+
+function originalFile(part: MimeEntity, octets: Uint8Array, index: number): SmallFile {
+  const extension = part.children.length > 0 ? 'eml' : 'html';
+  const name =
+    getFileName(part).slice(0, 200) || `original${index === 0 ? '' : `-${index + 1}`}.${extension}`;
+  const charset = part.contentType.parameters.get('charset');
+  return { name: `${name}.txt`, mediaType: 'text/plain', charset, octets };
+}
+
+function* rewrite(octets: Octets, root: MimeEntity, parts: readonly PartRewrite[]): Generator<Uint8Array> {
+  let at = root.start;
+  for (const [part, pieces] of parts) {
+    yield* octets.chunks(at, part.start);
+    yield* pieces();
+    at = part.end;
+  }
+  yield* octets.chunks(at, octets.sizeBytes);
+}
+
+function* encodePart(header: Uint8Array, content: Iterable<Uint8Array>): Generator<Uint8Array> {
+  yield header;
+  yield* encodeBase64(content);
+}
+
+function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> {
+  const fields = part.header.fields
+    .filter((field) => field.key !== 'content-disposition')
+    .map(terminatedField);
+  yield Buffer.concat([...fields, attachmentDisposition(getFileName(part)), asciiBytes('\r\n')]);
+  yield* octets.chunks(part.bodyStart, part.end);
+}
+
+/** Keeps the part's file name and appends `suffix`. HTML that was shown inline stays inline. */
+function buildPartHeader(part: MimeEntity, type: string, charset: string | null, suffix: string): Uint8Array {
+  const replaced = ['content-type', 'content-transfer-encoding', 'content-disposition'];
+  const otherFields = part.header.fields
+    .filter((field) => !replaced.includes(field.key))
+    .map(terminatedField);
+  const originalName = getFileName(part);
+  const name = originalName === '' ? '' : `${originalName}${suffix}`;
+  const disposition = part.header.fields.find((field) => field.key === 'content-disposition');
+  const isInline = suffix === '' && name === '';
+  return Buffer.concat([
+    ...otherFields,
+    structuredField(
+      'Content-Type',
+      formatParameterised(type, charset === null ? [] : [['charset', charset]]),
+    ),
+    ...(isInline
+      ? disposition === undefined
+        ? []
+        : [terminatedField(disposition)]
+      : [attachmentDisposition(name)]),
+    structuredField('Content-Transfer-Encoding', 'base64'),
+    asciiBytes('\r\n'),
+  ]);
+}
+
+/** Clients do not open an attachment automatically. */
+const attachmentDisposition = (name: string): Uint8Array =>
+  structuredField(
+    'Content-Disposition',
+    formatParameterised('attachment', name === '' ? [] : [['filename', name]]),
+  );
+
+/**
+ * XML is data, such as an invoice, unless a browser would render it as a page: because of an HTML or SVG namespace, a
+ * style sheet, or entities that could expand to either.
+ */
+function rendersAsPage(octets: Octets, part: MimeEntity): boolean {
+  if (part.end - part.bodyStart > HTML_OCTETS_MAX) return true;
+  const text = decodePartText(concatChunks(decodedBody(octets, part)), part).replaceAll('\0', ''); // Handles undeclared UTF-16.
+  return /xhtml|\/svg|<\?xml-stylesheet|<!(?:doctype|entity)|xmlns[^=>]{0,99}=\s*["'][^"']*&/i.test(text);
+}
+
+const decodePartText = (bytes: Uint8Array, { contentType }: MimeEntity): string =>
+  decodeBodyText(bytes, contentType.parameters.get('charset') ?? '', isHtml(contentType.value));

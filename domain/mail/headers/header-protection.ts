@@ -1,0 +1,107 @@
+/**
+ * Header protection for outgoing mail (RFC 9788 §5). User-facing fields are copied into the protected part, whose
+ * Content-Type is marked with `hp` and, for older clients, `protected-headers`. HP-Outer records the outer fields,
+ * which may reveal less. All other fields stay only outside, because filters in transit strip some of them and would
+ * break the signature.
+ *
+ * The optional legacy display element (RFC 9788 §5.2.2) is not generated, because a gateway should not alter the body
+ * text.
+ */
+import { Buffer } from 'node:buffer';
+import { isNeverProtected, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
+import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { contentFields, isContentField } from '#domain/formats/mime/split-header.ts';
+import { asBuffer, asciiBytes, latin1Text } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+
+/** RFC 5322 §2.1.1 */
+const LINE_LENGTH_RECOMMENDED = 78;
+
+/**
+ * `copied` is hcp_no_confidentiality (RFC 9788 §3.2.3): the outer fields equal the inner ones.
+ * `hidden` is hcp_baseline (§3.2.1), and also hides Outlook's Thread-Topic, which repeats the subject.
+ */
+export type HeaderPolicy = 'copied' | 'hidden';
+
+interface ProtectedHeader {
+  /** The outer fields, including MIME-Version but not the Content fields. */
+  readonly outer: Uint8Array;
+  /** Fields of the protected part: copies, HP-Outer, Content fields with `hp`. */
+  readonly inner: Uint8Array;
+  /** The inner fields are 7-bit. */
+  readonly sevenBit: boolean;
+}
+
+/** A non-null `encoding` or `charset` replaces the existing one; see `prepareForSigning`. */
+export function protectHeader(
+  entity: MimeEntity,
+  encoding: string | null,
+  encrypts: boolean,
+  policy: HeaderPolicy,
+  charset: string | null = null,
+): ProtectedHeader {
+  const outer: Uint8Array[] = [];
+  const copies: Uint8Array[] = [];
+  const hpOuterFields: Uint8Array[] = [];
+  let hasVersion = false;
+  for (const field of entity.header.fields) {
+    // Bcc recipients must not be revealed.
+    if (isContentField(field) || field.key === 'hp-outer' || field.key === 'bcc') continue;
+    hasVersion ||= field.key === 'mime-version';
+    const outerField = encrypts && policy === 'hidden' ? obscureField(field) : normaliseField(field);
+    if (outerField !== null) outer.push(outerField);
+    if (isNeverProtected(field.key) || !isUserFacing(field.key)) continue;
+    copies.push(normaliseField(field, LINE_LENGTH_RECOMMENDED));
+    // RFC 9788 §2.2.1: HP-Outer is only for encrypted messages, and only for fields that appear outside.
+    if (encrypts && outerField !== null) hpOuterFields.push(asciiBytes('HP-Outer: '), outerField);
+  }
+  if (!hasVersion) outer.push(structuredField('MIME-Version', '1.0'));
+  const hpParameters = `hp="${encrypts ? 'cipher' : 'clear'}"; protected-headers="v1"`;
+  const content = addHpParameters(contentFields(entity, encoding, charset), entity, charset, hpParameters);
+  const inner = Buffer.concat([...copies, ...hpOuterFields, content]);
+  return { outer: Buffer.concat(outer), inner, sevenBit: isSevenBit(inspectForTransport([inner])) };
+}
+
+/** RFC 9788 §3.2.1 */
+function obscureField(field: HeaderField): Uint8Array | null {
+  if (isTrace(field.key)) return normaliseField(field);
+  if (field.key === 'subject') return structuredField(field.name, '[...]');
+  const isOmitted = field.key === 'comments' || field.key === 'keywords' || field.key === 'thread-topic';
+  return isOmitted ? null : normaliseField(field);
+}
+
+/** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */
+function addHpParameters(
+  fields: Uint8Array,
+  entity: MimeEntity,
+  charset: string | null,
+  hpParameters: string,
+): Uint8Array {
+  const text = latin1Text(fields);
+  const match = /^content-type[ \t]*:(?:[^\n]*\r\n)(?:[ \t][^\n]*\r\n)*/im.exec(text);
+  if (match === null) {
+    return Buffer.concat([
+      structuredField('Content-Type', `text/plain; charset=us-ascii; ${hpParameters}`),
+      fields,
+    ]);
+  }
+  const { value, parameters, malformed } = entity.contentType;
+  const buffer = asBuffer(fields);
+  const before = buffer.subarray(0, match.index);
+  const after = buffer.subarray(match.index + match[0].length);
+  if (malformed || parameters.has('hp') || parameters.has('protected-headers') || /;\s*$/.test(match[0])) {
+    const otherParameters = new Map(parameters);
+    for (const name of ['hp', 'protected-headers']) otherParameters.delete(name);
+    if (charset !== null) otherParameters.set('charset', charset);
+    const rewritten = structuredField(
+      'Content-Type',
+      `${formatParameterised(value, otherParameters)}; ${hpParameters}`,
+    );
+    return Buffer.concat([before, rewritten, after]);
+  }
+  const marked = `${match[0].slice(0, -2)};\r\n ${hpParameters}\r\n`;
+  return Buffer.concat([before, Buffer.from(marked, 'latin1'), after]);
+}

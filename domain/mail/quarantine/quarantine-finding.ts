@@ -1,0 +1,38 @@
+/** Content rule and scanner findings for a quarantined message: kinds, counts and virus names, never its text. */
+import { findingReasons, isEmptyFinding, type RuleFinding } from '#domain/policy/content-facts.ts';
+import { getOverrideKind } from '#domain/policy/overrides.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { failureReason, joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
+
+/** The findings that explain a plan. Those of other rules, which may have stayed below their threshold, count only if they mattered. */
+export function relevantFindings({ rule, content }: Pick<RecipientPlan, 'rule' | 'content'>): RuleFinding[] {
+  const findings = content?.findings.filter((finding) => !isEmptyFinding(finding)) ?? [];
+  const ruleFindings = findings.filter((finding) => finding.rule === rule);
+  return ruleFindings.length > 0 || !content?.isDecisive ? ruleFindings : findings;
+}
+
+interface QuarantineCause {
+  readonly reason: string;
+  readonly rule?: string | undefined;
+  readonly findings?: readonly RuleFinding[] | undefined;
+}
+
+/** The finding and the stored reason, the more informative one first. Null if nothing was found. */
+export function describeQuarantineFinding({
+  reason: stored,
+  rule,
+  findings = [],
+}: QuarantineCause): Reason | null {
+  const isOverride = getOverrideKind(rule) !== undefined;
+  if (!isOverride && findings.length === 0) return null;
+  const found = findings.map((finding) =>
+    reason('content.inQuarantine', { found: findingReasons(finding), rule: finding.rule }),
+  );
+  const isRedundant =
+    stored === 'content-unreadable'
+      ? findings.some(({ unreadable }) => unreadable.length > 0)
+      : stored === 'held by rule' && findings.some((finding) => finding.rule === rule);
+  if (isRedundant) return joinReasons(found);
+  const cause = failureReason(stored);
+  return joinReasons(rule === undefined || isOverride ? [cause, ...found] : [...found, cause]);
+}

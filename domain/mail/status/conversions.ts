@@ -1,0 +1,61 @@
+/** Content lost in the gateway's conversions, and the notices about it. The originals are attached to the message. */
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
+import type { OutlookOnly } from '#domain/formats/tnef/unpack-winmail.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
+import { statusTexts } from './status-texts.ts';
+
+export interface Conversions {
+  /** HTML or other active content was disarmed. */
+  readonly disarmed?: true;
+  /** Signed content had to be converted, so its signature is valid only for the attached original. */
+  readonly signatureRemoved?: true;
+  /** Text beside the encrypted or signed data has become an attachment. */
+  readonly outsideText?: true;
+  /** A `winmail.dat` was unpacked, and has features that only Outlook shows. */
+  readonly outlookOnly?: OutlookOnly;
+}
+
+const LABELS_MAX = 30;
+const LABEL_CHARACTERS_MAX = 100;
+
+/** One paragraph for each conversion; none when nothing was lost. */
+export function conversionNotices(conversions: Conversions, language: Language): string[] {
+  const { disarmed, signatureRemoved, outsideText, outlookOnly } = conversions;
+  const t = statusTexts(language);
+  const notices = [
+    ...(disarmed ? [t('report.converted.disarmed')] : []),
+    ...(signatureRemoved ? [t('report.converted.signatureRemoved')] : []),
+    ...(outsideText ? [t('report.converted.outsideText')] : []),
+  ];
+  if (!outlookOnly) return notices;
+  const { votingOptions, votes } = outlookOnly;
+  const sentences = [
+    t('report.converted.outlookOnly'),
+    ...formatLabels(t('report.converted.votingOptions'), votingOptions),
+    ...formatLabels(t('report.converted.vote'), votes),
+  ];
+  return [...notices, sentences.join(' ')];
+}
+
+/** The labels are the sender's words, so they are quoted. */
+function formatLabels(heading: string, labels: readonly string[]): string[] {
+  const quoted = labels.slice(0, LABELS_MAX).map((label) => {
+    const text = sanitizeLine(stripBidiControls(label)).slice(0, LABEL_CHARACTERS_MAX).toWellFormed();
+    return `"${text.replaceAll('"', "'")}"`;
+  });
+  return quoted.length === 0 ? [] : [`${heading} ${quoted.join(', ')}.`];
+}
+
+/** The machine-readable form. */
+export const conversionTokens = ({
+  disarmed,
+  signatureRemoved,
+  outsideText,
+  outlookOnly,
+}: Conversions): string[] => [
+  ...(disarmed ? ['disarmed'] : []),
+  ...(signatureRemoved ? ['signed'] : []),
+  ...(outsideText ? ['outside-text'] : []),
+  ...(outlookOnly ? ['winmail'] : []),
+];

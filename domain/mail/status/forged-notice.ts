@@ -1,0 +1,189 @@
+/**
+ * Removes imitations of the gateway's body notice from external mail, even if they are disguised with look-alike
+ * letters or interspersed with tags, blanks or invisible characters. Imitations drawn with images or style sheets
+ * cannot be detected.
+ *
+ * Only the phrases that inspire trust are replaced with a placeholder, because a reply may legitimately quote the
+ * notice in the original message. If they occur in signed text, the signature is removed too, or the reader's client
+ * would vouch for them.
+ */
+
+import { buildIndexedSkeleton, toSkeleton } from '#domain/formats/address/look-alike.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
+import {
+  findInlineTexts,
+  isHtml,
+  type Replacement,
+  replaceText,
+  replaceWithContent,
+  streamWithReplacements,
+} from '../structure/text-parts.ts';
+import { statusTexts } from './status-texts.ts';
+
+/** Shorter phrases could occur in any text. */
+const LETTERS_MIN = 12;
+/** How much is searched at each end of a text. Nobody mistakes text far from both ends for a notice. */
+const CHARACTERS_MAX = 50_000;
+/** Removing one phrase can form another, which never happens by accident. */
+const ROUNDS_MAX = 10;
+const PLACEHOLDER = '[…]';
+
+/** The phrases of the notices in all languages. `customTexts` are the custom texts of mail domains. */
+export function noticePhrases(customTexts: readonly string[]): string[] {
+  const builtIn = LANGUAGES.map(statusTexts)
+    .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
+    .flatMap((text) => text.split(/\{\{\w+\}\}/));
+  const literal = [...builtIn, ...customTexts.flatMap(linesAroundStatus)];
+  return [...new Set(literal.map(toSkeleton))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
+}
+
+/** The nearest line on each side of the status. Text further away, such as a greeting, could occur in any message. */
+function linesAroundStatus(text: string): string[] {
+  const [before = '', after = ''] = text.split('{status}');
+  const lines = (part: string): string[] => part.split('\n').filter((line) => line.trim() !== '');
+  return [lines(before).at(-1) ?? '', lines(after)[0] ?? ''];
+}
+
+/**
+ * Returns the cleaned message in chunks, or null if it has no imitation. Call it repeatedly: one pass removes an
+ * enclosing signature, and the next removes the text.
+ */
+export function removeForgedNotice(
+  octets: Octets,
+  root: MimeEntity,
+  phrases: readonly string[],
+): Iterable<Uint8Array> | null {
+  const texts = findInlineTexts(root).flatMap((part): Replacement[] => {
+    // Mail clients also show a text that is very long, or whose charset they have to guess.
+    const charset = part.contentType.parameters.get('charset') ?? '';
+    const text = decodeBodyText(concatChunks(decodedBody(octets, part)), charset, isHtml(part));
+    const clean = removePhrases(text, isHtml(part), phrases);
+    return clean === text ? [] : [replaceText(part, clean)];
+  });
+  if (texts.length === 0) return null;
+  const forged = texts.map(([part]) => part);
+  const signed = [...walkEntities(root)].find(
+    (entity) =>
+      entity.contentType.value === 'multipart/signed' &&
+      forged.some(({ start }) => start >= entity.start && start < entity.end),
+  );
+  const [content] = signed?.children ?? [];
+  return streamWithReplacements(
+    octets,
+    root,
+    signed && content ? [replaceWithContent(octets, signed, content)] : texts,
+  );
+}
+
+export function removePhrases(text: string, isMarkup: boolean, phrases: readonly string[]): string {
+  let clean = text;
+  for (let round = 0; round < ROUNDS_MAX; round += 1) {
+    const ranges = findPhrases(clean, isMarkup, phrases);
+    if (ranges.length === 0) return clean;
+    const segments: string[] = [];
+    let at = 0;
+    for (const [start, end] of ranges) {
+      const tags = isMarkup ? (clean.slice(start, end).match(/<[^>]*>/g) ?? []) : [];
+      segments.push(clean.slice(at, start), PLACEHOLDER, ...tags);
+      at = end;
+    }
+    clean = segments.join('') + clean.slice(at);
+  }
+  return PLACEHOLDER;
+}
+
+/** Returns non-overlapping ranges of the text, in order. */
+function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
+  const { characters, starts, ends } = isMarkup ? readVisibleHtml(text) : readVisibleText(text);
+  const { letters, offsets } = buildIndexedSkeleton(characters);
+  const skeleton = letters.join('');
+  const ranges: [number, number][] = [];
+  for (const phrase of phrases) {
+    for (let at = skeleton.indexOf(phrase); at !== -1; at = skeleton.indexOf(phrase, at + phrase.length)) {
+      const first = offsets[at] as number;
+      const last = offsets[at + phrase.length - 1] as number;
+      ranges.push([starts[first] as number, ends[last] as number]);
+    }
+  }
+  ranges.sort(([a], [b]) => a - b);
+  let previousEnd = 0;
+  return ranges.filter(([start, end]) => {
+    if (start < previousEnd) return false;
+    previousEnd = end;
+    return true;
+  });
+}
+
+interface VisibleText {
+  readonly characters: string[];
+  readonly starts: number[];
+  readonly ends: number[];
+}
+
+function readVisibleText(text: string): VisibleText {
+  const visible: VisibleText = { characters: [], starts: [], ends: [] };
+  let at = 0;
+  for (const character of text) {
+    if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX)
+      addCharacter(visible, character, at, character.length);
+    at += character.length;
+  }
+  return visible;
+}
+
+function addCharacter(
+  { characters, starts, ends }: VisibleText,
+  character: string,
+  at: number,
+  length: number,
+): void {
+  characters.push(character);
+  starts.push(at);
+  ends.push(at + length);
+}
+
+/**
+ * Matches a comment (ended as browsers end it), an element with non-text content, a tag, a character reference or any
+ * character.
+ */
+const TOKEN =
+  /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|template)\b[\s\S]*?(?:<\/\1\s*>|$)|<[a-z/!?][^>]*(?:>|$)|&(#x?[0-9a-f]{1,8}|[a-z]{2,10});?|[\s\S]/giu;
+
+/** The visible characters of HTML, with character references decoded. */
+function readVisibleHtml(html: string): VisibleText {
+  const visible: VisibleText = { characters: [], starts: [], ends: [] };
+  for (const match of html.matchAll(TOKEN)) {
+    const [token, , reference] = match;
+    const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
+    if (isFar || (token.length > 2 && token.startsWith('<'))) continue;
+    addCharacter(
+      visible,
+      reference === undefined ? token : decodeReference(reference),
+      match.index,
+      token.length,
+    );
+  }
+  return visible;
+}
+
+const GREEK =
+  'alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau upsilon phi chi psi omega'.split(
+    ' ',
+  );
+
+function decodeReference(name: string): string {
+  if (name.startsWith('#')) {
+    const code = /^#x/i.test(name) ? Number.parseInt(name.slice(2), 16) : Number.parseInt(name.slice(1), 10);
+    return code <= 0x10ffff ? String.fromCodePoint(code) : '';
+  }
+  const greek = GREEK.indexOf(name.toLowerCase());
+  if (greek !== -1) return String.fromCharCode(0x3b1 + greek);
+  if (name === 'szlig') return 'ß';
+  // `eacute` counts as an e, whatever the accent. `nbsp` and symbols are not letters.
+  return /^([a-z])(?:uml|acute|grave|circ|tilde|ring|cedil|slash|caron)$/i.exec(name)?.[1] ?? '';
+}

@@ -1,0 +1,295 @@
+/**
+ * Adds the protection status to a message in a way that external senders cannot forge.
+ *
+ * The status consists of `X-Sealgate-Status` (machine-readable, with a MAC), `X-Sealgate-Report` (human-readable) and
+ * an optional subject tag. Anything that resembles these is first removed from every external message.
+ *
+ * The MAC covers these UTF-8 lines, each terminated by LF: `sealgate-status 1`; the status value up to `; mac=`;
+ * `name:value` (unfolded) for each Message-ID, From and Date field, in header order; and `report:` followed by the
+ * report text.
+ */
+import { Buffer } from 'node:buffer';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fieldsNamed, type Header, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { decodeSubject, sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { type HeaderEdit, replaceField } from '../headers/rewrite.ts';
+import type { TimeStampReport, Verdict } from '../structure/verdict.ts';
+import { type Conversions, conversionNotices, conversionTokens } from './conversions.ts';
+import { type StatusTexts, statusTexts } from './status-texts.ts';
+import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
+
+interface StatusInput {
+  /** The message as it will be sent, with forgeries removed. */
+  readonly entity: MimeEntity;
+  readonly verdict: Verdict;
+  /** The names (one word each) of the key files that were removed from the message. */
+  readonly removedKeyFiles?: readonly string[];
+  readonly conversions?: Conversions;
+  /** `problems` tags the subject only if something is wrong or could not be decrypted. */
+  readonly tagSubject: boolean | 'problems';
+  readonly spoolId: string;
+  readonly language?: Language;
+  /** An HMAC with the key dedicated to this purpose. */
+  mac(data: Uint8Array): Promise<Uint8Array>;
+}
+
+/** The edits that add the status. Empty if the message was not protected and nothing was removed from it. */
+export async function statusEdits(input: StatusInput): Promise<HeaderEdit[]> {
+  const { entity, verdict, removedKeyFiles = [], conversions = {} } = input;
+  const language = input.language ?? 'en';
+  const converted = conversionTokens(conversions);
+  const token =
+    statusToken(verdict) ?? (removedKeyFiles.length + converted.length > 0 ? 'not-protected' : null);
+  if (token === null) return [];
+  const line = [
+    statusLine(token, verdict, input.spoolId),
+    ...removedKeyFiles.map((name) => `taken-out=${asToken(name)}`),
+    ...converted.map((conversion) => `converted=${conversion}`),
+  ].join('; ');
+  const protection = statusReport(verdict, entity.header, removedKeyFiles, language);
+  const report = collapseWhitespace([protection, ...conversionNotices(conversions, language)].join(' '));
+  const mac = Buffer.from(await input.mac(macInput(line, report, entity.header))).toString('base64');
+  const edits: HeaderEdit[] = [
+    { kind: 'append', bytes: structuredField('X-Sealgate-Status', `${line}; mac=${mac}`) },
+    { kind: 'append', bytes: textField('X-Sealgate-Report', report) },
+  ];
+  const tag = chooseSubjectTag(verdict, language, input.tagSubject);
+  if (tag === '') return edits;
+  const subject = `${tag} ${decodeSubject(entity.header)}`.trim();
+  return [...edits, ...replaceField(entity.header, 'subject', textField('Subject', sanitizeLine(subject)))];
+}
+
+/** The human-readable report. Empty if the message was not protected and nothing was removed from it. */
+export function statusReport(
+  verdict: Verdict,
+  header: Header,
+  removedKeyFiles: readonly string[],
+  language: Language,
+): string {
+  const removedFilesText =
+    removedKeyFiles.length > 0
+      ? `${statusTexts(language)('report.takenOut')} ${removedKeyFiles.join(', ')}.`
+      : '';
+  return collapseWhitespace(sanitizeLine(`${statusText(verdict, header, language)} ${removedFilesText}`));
+}
+
+/** A gateway's signature is not reported as `verified`, which means that the sender signed. */
+const SIGNATURE_TOKENS = {
+  valid: 'verified',
+  gateway: 'by-gateway',
+  'not-verified': 'not-verified',
+} as const;
+
+function statusToken({ signature, encryption, left, writtenIn }: Verdict): string | null {
+  if (writtenIn) return `from-${writtenIn.place}`;
+  if (encryption === 'not-opened') return 'not-opened';
+  if (encryption === 'opened') {
+    if (signature === 'none') return 'decrypted';
+    return `decrypted-${SIGNATURE_TOKENS[signature]}`;
+  }
+  if (signature === 'none') return left ? 'not-checked' : null;
+  return SIGNATURE_TOKENS[signature];
+}
+
+/** Empty if the subject is not tagged. */
+function chooseSubjectTag(verdict: Verdict, language: Language, tagSubject: boolean | 'problems'): string {
+  const { encryption, signature } = verdict;
+  const hasProblem =
+    encryption === 'not-opened' || (signature === 'not-verified' && verdict.problem !== 'signed-apart');
+  if (tagSubject === false || (tagSubject === 'problems' && !hasProblem)) return '';
+  const undecrypted = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
+  const decrypted = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
+  return subjectTag(
+    language,
+    encryption === 'not-opened' ? undecrypted : decrypted,
+    signaturePhrase(verdict),
+  );
+}
+
+function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
+  const undecrypted = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
+  if (undecrypted.length === 0) return left === undefined;
+  return undecrypted.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
+}
+
+/** Whether the signature is reported as NOT valid, rather than as unconfirmed or partial. */
+export const hasInvalidSignature = (verdict: Verdict): boolean => signaturePhrase(verdict) === 'notVerified';
+
+function signaturePhrase(verdict: Verdict): SignaturePhrase | null {
+  const { signature, encryption, problem, onBehalf, unconfirmed } = verdict;
+  if (signature === 'none') return null;
+  if (signature !== 'not-verified' && encryption === 'not-opened') return null;
+  if (signature === 'valid') return 'valid';
+  if (signature === 'gateway') return 'byGateway';
+  if (onBehalf) return 'onBehalf';
+  if (unconfirmed) return unconfirmed;
+  if (problem === 'around-encryption') return 'signedAround';
+  if (problem === 'revocation-unknown') return 'unchecked';
+  if (problem === 'issuer-unavailable') return 'notCheckable';
+  return problem === 'part-only' || problem === 'signed-apart' ? 'partSigned' : 'notVerified';
+}
+
+/** The machine-readable status: ASCII, with nothing from the message but the signer's address and fingerprint. */
+function statusLine(token: string, verdict: Verdict, spoolId: string): string {
+  const parts = [`v=1; id=${asToken(spoolId)}; status=${token}`];
+  parts.push(`signature=${verdict.signature}; encryption=${verdict.encryption}`);
+  if (verdict.problem !== null) parts.push(`problem=${verdict.problem}`);
+  if (verdict.unconfirmed) parts.push(`unconfirmed=${verdict.unconfirmed}`);
+  if (verdict.signer !== null) {
+    const address = verdict.signer.addresses[0];
+    if (address !== undefined) parts.push(`signer=${asToken(address)}`);
+    if (verdict.signature === 'gateway') parts.push(`gateway=${asToken(verdict.signer.gatewayOf ?? '')}`);
+    parts.push(`fingerprint=${asToken(verdict.signer.fingerprint)}`);
+    if (verdict.signer.revocationUnchecked) parts.push('revocation=unchecked');
+    if (verdict.signer.revokedLaterAtMs !== undefined) parts.push('revocation=later');
+  }
+  if (verdict.timeStamp) parts.push(`time-stamp=${timeStampToken(verdict.timeStamp)}`);
+  if (verdict.onBehalf) parts.push('on-behalf=yes');
+  if (verdict.writtenIn) {
+    const { place, address } = verdict.writtenIn;
+    parts.push(`${place === 'upload-link' ? 'issued-to' : 'writer'}=${asToken(address)}`);
+  }
+  for (const kind of new Set(verdict.left?.map((entry) => entry.what))) parts.push(`left=${kind}`);
+  for (const algorithm of usedAlgorithms(verdict)) parts.push(`used=${asToken(algorithm)}`);
+  for (const algorithm of weakAlgorithms(verdict)) parts.push(`weak=${asToken(algorithm)}`);
+  return parts.join('; ');
+}
+
+const timeStampToken = (stamp: TimeStampReport): string =>
+  stamp.outcome === 'valid' ? new Date(stamp.atMs).toISOString() : stamp.outcome;
+
+/** Percent-encodes characters that could end the token or the line. */
+const asToken = (text: string): string =>
+  text
+    .slice(0, 300)
+    .replace(/[^\w.@+:/-]+/g, (unsafe) =>
+      Buffer.from(unsafe).toString('hex').toUpperCase().replace(/../g, '%$&'),
+    );
+
+function macInput(line: string, report: string, { fields }: Header): Uint8Array {
+  const coveredFields = fields.filter((field) => /^(?:message-id|from|date)$/.test(field.key));
+  const fieldLines = coveredFields.map((field) => `${field.key}:${field.value}`);
+  const lines = ['sealgate-status 1', line, ...fieldLines, `report:${report}`];
+  return utf8Bytes(lines.map((text) => `${text}\n`).join(''));
+}
+
+/**
+ * Whether a gateway with the same key added the status to this very message, as when a content scanner hands a message
+ * back. `mac` is the same as for `statusEdits`.
+ */
+export async function hasOurStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
+  const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
+    fieldsNamed(header, name),
+  );
+  if (status?.length !== 1 || report?.length !== 1) return false;
+  const [, line, receivedMac] =
+    /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(collapseWhitespace(status[0]!.value)) ?? [];
+  if (line === undefined || receivedMac === undefined) return false;
+  const text = collapseWhitespace(decodeEncodedWords(report[0]!.value));
+  return Buffer.from(receivedMac, 'base64').equals(await mac(macInput(line, text, header)));
+}
+
+/** Relays may refold header fields. */
+const collapseWhitespace = (text: string): string => text.replace(/\s+/g, ' ').trim();
+
+/** Counts only layers that were decrypted or verified, because an invalid signature protects nothing. */
+function usedAlgorithms({ layers }: Verdict): string[] {
+  const algorithms = layers.flatMap((layer) => {
+    if (layer.kind === 'compressed') return [];
+    return ['opened', 'valid', 'gateway'].includes(layer.outcome) ? layer.algorithms : [];
+  });
+  return [...new Set(algorithms)];
+}
+
+function weakAlgorithms(verdict: Verdict): string[] {
+  return [...new Set(verdict.layers.flatMap((layer) => (layer.kind === 'compressed' ? [] : layer.weak)))];
+}
+
+/** One human-readable paragraph; empty for an unprotected message. */
+function statusText(verdict: Verdict, header: Header, language: Language): string {
+  const t = statusTexts(language);
+  const { writtenIn } = verdict;
+  if (writtenIn)
+    return sanitizeLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
+  const sentences = [...encryptionTexts(verdict, t), ...signatureTexts(verdict, header, t)];
+  if (verdict.timeStamp && mentionsTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
+  const revokedAtMs = verdict.signer?.revokedLaterAtMs;
+  if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: formatUtcTime(revokedAtMs) }));
+  for (const kind of ['encrypted', 'signed'] as const) {
+    const reasons = new Set(verdict.left?.filter((entry) => entry.what === kind).map(({ why }) => why));
+    for (const reason of reasons)
+      sentences.push(`${t(`report.left.${kind}`)} ${t(`report.whyLeft.${reason}`)}.`);
+  }
+  const weak = weakAlgorithms(verdict);
+  if (weak.length > 0) sentences.push(`${t('report.weak')} ${weak.join(', ')}.`);
+  return sanitizeLine(sentences.join(' '));
+}
+
+function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: StatusTexts): string[] {
+  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
+  const decrypted = encrypted.filter((layer) => layer.outcome === 'opened');
+  const undecrypted = encrypted.filter((layer) => layer.outcome !== 'opened');
+  const isPartial = (group: typeof encrypted): boolean =>
+    group.length > 0 && group.every((layer) => layer.whole === false);
+  const sentences: string[] = [];
+  if (decrypted.length > 0 || encryption === 'opened')
+    sentences.push(isPartial(decrypted) ? t('report.partOpened') : t('report.opened'));
+  if (undecrypted.length > 0 || (encryption === 'not-opened' && !left))
+    sentences.push(isPartial(undecrypted) ? t('report.partNotOpened') : t('report.notOpened'));
+  if (undecrypted.some((layer) => layer.reason === 'weak-cipher')) sentences.push(t('report.weakCipher'));
+  for (const method of new Set(undecrypted.flatMap((layer) => layer.unknownMethod ?? []))) {
+    sentences.push(t('report.unknownCipher', { method }));
+  }
+  // A valid inner signature is a stronger guarantee than authenticated encryption.
+  const isSigned = signature === 'valid' || signature === 'gateway';
+  if (!isSigned && decrypted.some((layer) => !layer.authenticated && !layer.signedInside))
+    sentences.push(t('report.notAuthenticated'));
+  return sentences;
+}
+
+function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): string[] {
+  const { signature, encryption, signer, problem, onBehalf } = verdict;
+  const signerLabel = signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
+  const unchecked = signer?.revocationUnchecked ? [t('report.revocationUnchecked')] : [];
+  if (signature === 'valid') return [`${t('report.valid')} ${signerLabel}.`, ...unchecked];
+  if (signature === 'gateway') {
+    return [t('report.byGateway', { domain: signer?.gatewayOf ?? '' }), ...unchecked];
+  }
+  if (signature === 'none') return encryption === 'opened' ? [t('report.noSignature')] : [];
+  if (onBehalf) {
+    const from = parseFrom(header.fields);
+    const names = { signer: signerLabel, from: from.ok ? from.address.text : '' };
+    return [t('report.onBehalf', names), ...unchecked];
+  }
+  // The signer is not named, because anyone could have chosen that name.
+  if (verdict.unconfirmed) return [t(`report.unconfirmed.${verdict.unconfirmed}`)];
+  if (problem === 'revocation-unknown' && signer !== null)
+    return [t('report.revocationUnknown', { signer: signerLabel })];
+  if (problem === 'part-only' && signer !== null)
+    return [t('report.partSigned', { signer: signerLabel }), ...unchecked];
+  if (problem === 'signed-apart') return [t('report.signedApart', { signer: signerLabel })];
+  if (problem === 'around-encryption')
+    return [t('report.signedAround', { signer: signerLabel }), ...unchecked];
+  const isOtherSigner = problem === 'address-mismatch' || problem === 'gateway-not-trusted';
+  const signerSuffix = isOtherSigner && signer !== null ? `: ${signerLabel}` : '';
+  const result = problem === 'issuer-unavailable' ? t('report.notCheckable') : t('report.notVerified');
+  return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${signerSuffix}.`];
+}
+
+/** The signing time is irrelevant if the signature is invalid for some reason other than expiry. */
+const mentionsTime = ({ problem, timeStamp }: Verdict): boolean =>
+  problem === null || problem === 'expired' || timeStamp?.outcome !== 'valid';
+
+/** A language-neutral format: `2030-01-15 09:30 UTC`. */
+const formatUtcTime = (atMs: number): string =>
+  `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+
+function timeStampText(stamp: TimeStampReport, t: StatusTexts): string {
+  const at = stamp.outcome === 'valid' ? formatUtcTime(stamp.atMs) : '';
+  const authority = stamp.outcome === 'wrong' ? '' : stamp.authority;
+  return t(`report.timeStamp.${stamp.outcome}`, { at, authority });
+}

@@ -1,0 +1,103 @@
+/**
+ * Explains a decision: every rule that was evaluated, with the result of each condition and the value it tested. Pure.
+ *
+ * This is slower than the decision itself, which short-circuits, so it runs only on request.
+ */
+
+import {
+  type Condition,
+  compileCondition,
+  getDefinition,
+  type SingleCondition,
+} from '../conditions/condition.ts';
+import { contentTest, describeContentFinding } from '../conditions/content-condition.ts';
+import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import type { Reason } from '../reasons.ts';
+import { isSkipped } from '../rules/compile.ts';
+import { isEnabled } from '../rules/rule.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+
+export type EvaluatedCondition =
+  | {
+      readonly group: 'all' | 'any' | 'not';
+      readonly holds: boolean;
+      readonly members: readonly EvaluatedCondition[];
+    }
+  | {
+      readonly condition: SingleCondition;
+      readonly holds: boolean;
+      /** The tested value; empty if there is none. */
+      readonly saw: string;
+      /** For a condition on content: the same as a code. */
+      readonly sawCode?: Reason;
+      /** The content was not searched, or its unreadable parts are left to an operator. */
+      readonly isUndecided?: true;
+    };
+
+export interface EvaluatedRule {
+  readonly rule: string;
+  /** A matching rule decides, unless an operator released the message despite it. */
+  readonly holds: boolean;
+  readonly isLetPast: boolean;
+  /** The rule is in monitor mode, so evaluation continues even if it matches. */
+  readonly isMonitor?: true;
+  readonly when: EvaluatedCondition;
+}
+
+/** Header fields from outside can be very long, and the beginning is enough. */
+const VALUE_CHARS_MAX = 300;
+
+/** Evaluates the enabled rules up to and including the one that decides. If rules were combined, `decidedBy` is not the first match. */
+export function explainRules(
+  ruleSet: RuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[] = [],
+  decidedBy: string | null = null,
+): EvaluatedRule[] {
+  const evaluated: EvaluatedRule[] = [];
+  const definitions = compileDefinitions(ruleSet);
+  let isReached = decidedBy === null;
+  for (const rule of ruleSet.rules.filter(isEnabled)) {
+    const when = evaluate(rule.when, mail, recipient, definitions);
+    const skipped = isSkipped(rule, overriddenRules);
+    evaluated.push({
+      rule: rule.name,
+      holds: when.holds,
+      isLetPast: skipped,
+      when,
+      ...(rule.monitor && { isMonitor: true }),
+    });
+    isReached ||= rule.name === decidedBy;
+    if (isReached && when.holds && !skipped && !rule.monitor) break;
+  }
+  return evaluated;
+}
+
+function evaluate(
+  condition: Condition,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  definitions: Definitions,
+): EvaluatedCondition {
+  const members = (list: readonly Condition[]): EvaluatedCondition[] =>
+    list.map((member) => evaluate(member, mail, recipient, definitions));
+  const holds = compileCondition(condition, definitions)(mail, recipient);
+  if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
+  if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
+  if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
+  const { definition, operand } = getDefinition(condition);
+  const saw = definition.describeValue(mail, recipient, operand, definitions);
+  const truncated = saw.length <= VALUE_CHARS_MAX ? saw : `${saw.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
+  if (!('content' in condition)) return { condition, holds, saw: truncated };
+  const { search, match } = contentTest(condition.content, definitions);
+  const undecided = match(recipient) === 'perhaps' && ({ isUndecided: true } as const);
+  return {
+    condition,
+    holds,
+    saw: truncated,
+    sawCode: describeContentFinding(search, recipient),
+    ...undecided,
+  };
+}

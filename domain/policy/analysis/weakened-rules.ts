@@ -1,0 +1,151 @@
+/**
+ * Finds rules whose protection is lost for messages that an earlier rule also matches. An exception to a general rule is
+ * deliberate, and is not reported. Pure.
+ */
+import type { Condition } from '../conditions/condition.ts';
+import {
+  compileNamedLists,
+  compileOperand,
+  type NamedLists,
+  splitPatterns,
+} from '../conditions/named-lists.ts';
+import { partialMatch } from '../conditions/partial-match.ts';
+import { conjuncts, excludes, isExceptionTo } from '../conditions/rule-overlap.ts';
+import { reason } from '../reasons.ts';
+import { DIRECTIONS } from '../rules/coverage.ts';
+import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
+import { isEnforced, type Rule } from '../rules/rule.ts';
+import { actionsNamed, deliversToRecipient, endsMessage, recipientAction } from '../rules/rule-actions.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+import { stricterEncrypt, stricterScan } from '../rules/stricter-actions.ts';
+import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
+
+/** Bounds the time for thousands of rules. All pairs of about 450 rules fit. */
+const COMPARISONS_MAX = 200_000;
+const WARNINGS_PER_RULE_MAX = 5;
+
+type Loss = 'stop' | 'encryption' | 'methods' | 'signIn' | 'subject' | 'scan' | 'alert';
+
+/** A rule that applies on request inherits these from a later rule; its own actions stay unchanged. */
+const ADDITIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
+
+/** The protection that `later` requires and `earlier` does not provide. */
+export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
+  if (!deliversToRecipient(earlier)) return [];
+  if (!deliversToRecipient(later)) return later.passes.some(endsMessage) ? ['stop'] : [];
+  const losses = encryptionLosses(earlier, later);
+  const [ownScan] = actionsNamed(earlier.passes, 'scan');
+  const [scan] = actionsNamed(later.passes, 'scan');
+  if (scan && (!ownScan || JSON.stringify(stricterScan(ownScan, scan)) !== JSON.stringify(ownScan)))
+    losses.push('scan');
+  const alertRecipients = ({ passes }: Rule): string[] =>
+    actionsNamed(passes, 'alert').flatMap(({ to }) => to);
+  if (alertRecipients(later).some((address) => !alertRecipients(earlier).includes(address)))
+    losses.push('alert');
+  return losses;
+}
+
+function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
+  const current = recipientAction(earlier, 'encrypt');
+  const required = recipientAction(later, 'encrypt');
+  if (!required || requires(earlier, 'isEncrypted')) return [];
+  if (!current || (current.otherwise === 'clear' && required.otherwise !== 'clear')) return ['encryption'];
+  const stricter = stricterEncrypt(current, required, true);
+  const losses: Loss[] = [];
+  if (current.methods.some((method) => !stricter.methods.includes(method))) losses.push('methods');
+  if (stricter.signIn !== current.signIn) losses.push('signIn');
+  if (stricter.headers !== current.headers) losses.push('subject');
+  return losses;
+}
+
+const requires = ({ when }: Rule, fact: 'isEncrypted' | 'isBounce' | 'nullSender'): boolean =>
+  conjuncts(when).some((part) => fact in part && Object.values(part)[0] === true);
+
+/** The rule that every template starts with. It must come first, because a bounce cannot be bounced. */
+export const encryptsBounces = (rule: Rule): boolean =>
+  (requires(rule, 'isBounce') || requires(rule, 'nullSender')) &&
+  recipientAction(rule, 'encrypt')?.otherwise === 'hold';
+
+export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
+  const lists = compileNamedLists(ruleSet.lists);
+  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => isEnforced(rule));
+  const actions = ruleSet.rules.map(({ passes }) => JSON.stringify(passes));
+  const windowSize = Math.ceil(COMPARISONS_MAX / rules.length);
+  return rules.flatMap(([index, earlier], position) => {
+    const isRequested = appliesOnlyOnRequest(earlier, ruleSet);
+    if (encryptsBounces(earlier) || isOptOutCommand(earlier)) return [];
+    const mayOverlap = createOverlapTest(earlier.when, lists);
+    const warnings: RuleSetProblem[] = [];
+    for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + windowSize)) {
+      if (actions[laterIndex] === actions[index] || !mayOverlap(later.when)) continue;
+      const losses = protectionLosses(earlier, later).filter(
+        (loss) => !isRequested || !ADDITIONS.includes(loss),
+      );
+      if (losses.length === 0 || isExceptionTo(earlier.when, later.when)) continue;
+      const warning = reason(isRequested ? 'problem.weakens.combined' : 'problem.weakens.hidden', {
+        weak: earlier.name,
+        strong: later.name,
+        losses: losses.map((loss) => reason(`problem.weakens.loss.${loss}`)),
+      });
+      warnings.push(problemAt(`rules.${index}.when`, warning));
+      if (warnings.length === WARNINGS_PER_RULE_MAX) break;
+    }
+    return warnings;
+  });
+}
+
+export const isWeakeningWarning = ({ messageCode }: Pick<RuleSetProblem, 'messageCode'>): boolean =>
+  typeof messageCode === 'object' && messageCode.code.startsWith('problem.weakens.');
+
+/** protection-downgrades.ts reports these, unless the rule set allows them. */
+const isOptOutCommand = (rule: Rule): boolean =>
+  conjuncts(rule.when).some((part) => 'command' in part) &&
+  (recipientAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';
+
+/**
+ * If both rules name senders, or recipients, they overlap only if the earlier rule covers one that the later rule names.
+ * Otherwise they are unrelated, or the earlier one is an exception, such as one address within a domain.
+ */
+function createOverlapTest(earlier: Condition, lists: NamedLists): (later: Condition) => boolean {
+  const directions = DIRECTIONS.filter((direction) => partialMatch(earlier, { direction }) !== 'never');
+  const matchers = addressConditions(earlier).map(({ kind, patterns }) => ({
+    kind,
+    matches: compileOperand(patterns, 'address', lists),
+  }));
+  const coversAny = ({ kind, patterns }: AddressCondition): boolean =>
+    matchers.every(
+      (matcher) =>
+        matcher.kind !== kind ||
+        sampleAddresses(patterns, lists).some((address) => address === null || matcher.matches(address)),
+    );
+  return (later) =>
+    addressConditions(later).every(coversAny) &&
+    directions.some((direction) => partialMatch(later, { direction }) !== 'never') &&
+    !excludes(earlier, later);
+}
+
+interface AddressCondition {
+  readonly kind: 'sender' | 'recipient';
+  readonly patterns: string | readonly string[];
+}
+
+const addressConditions = (when: Condition): AddressCondition[] =>
+  conjuncts(when).flatMap((part): AddressCondition[] => {
+    if ('sender' in part) return [{ kind: 'sender', patterns: part.sender }];
+    return 'recipient' in part ? [{ kind: 'recipient', patterns: part.recipient }] : [];
+  });
+
+const SAMPLES_PER_LIST_MAX = 100;
+
+/** One address that each pattern matches, or null for a regular expression. */
+function sampleAddresses(patterns: string | readonly string[], lists: NamedLists): (string | null)[] {
+  const { names, inline } = splitPatterns(patterns, 'address', lists);
+  const listed = names.flatMap((name) => lists.entries[name]?.slice(0, SAMPLES_PER_LIST_MAX) ?? []);
+  return [...inline, ...listed]
+    .flatMap((text) => text.match(/[^\s,;<>]+/g) ?? [])
+    .map((pattern) => {
+      if (pattern.startsWith('/')) return null;
+      const literal = pattern.replace(/[*?]|^(?=[.@])/g, 'x');
+      return literal.includes('@') ? literal : `x@${literal}`;
+    });
+}

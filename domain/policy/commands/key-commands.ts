@@ -1,0 +1,71 @@
+/**
+ * The built-in subject commands `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}`, which attach the sender's
+ * keys and certificates. A rule set can rename them in its own commands (docs/guides/rules.md).
+ */
+
+import { findCommandCandidates, normalizeCommand, wordsInBraces } from '#domain/formats/mime/subject.ts';
+import type { SignMethod } from '../facts.ts';
+import type { RuleSetProblem } from '../schema-problems.ts';
+import { typoTarget } from './subject-commands.ts';
+
+const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
+  send_keys: ['smime', 'openpgp'],
+  send_keys_smime: ['smime'],
+  send_keys_pgp: ['openpgp'],
+};
+
+/** The names by which rules refer to these commands. */
+export const KEY_COMMAND_NAMES: readonly string[] = Object.keys(KEY_COMMANDS);
+
+export const isKeyCommand = (word: string): boolean => Object.hasOwn(KEY_COMMANDS, word);
+
+/** Commands as a rule set defines them: each name maps to the word, or the alternative words, that senders type. */
+export type ConfiguredCommands = Readonly<Record<string, string | readonly string[]>>;
+
+/**
+ * Maps each command to all the words that trigger it, normalised by `normalizeCommand`. `configured` holds the rule set's
+ * commands. A word used for one of them no longer triggers a built-in command.
+ */
+export function effectiveCommands(configured: ConfiguredCommands): Record<string, readonly string[]> {
+  const custom = Object.entries(configured).map(
+    ([command, words]) => [command, [words].flat().map(normalizeCommand)] as const,
+  );
+  const customWords = new Set(custom.flatMap(([, words]) => words));
+  const builtIn = KEY_COMMAND_NAMES.filter((word) => !customWords.has(word));
+  return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(custom) };
+}
+
+/** Warns about words that cannot be written in braces, and about words that trigger two commands. */
+export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[] {
+  const commandByWord = new Map<string, string>();
+  return Object.entries(configured).flatMap(([command, words]) =>
+    [words].flat().flatMap((rawWord) => {
+      const word = normalizeCommand(rawWord);
+      const other = commandByWord.get(word);
+      commandByWord.set(word, command);
+      const target = typoTarget(word);
+      if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
+        return [
+          { path: `commands.${command}`, message: `'${rawWord}' refers to a command that is not defined` },
+        ];
+      if (word.startsWith('#') && !findCommandCandidates(word).includes(word))
+        return [
+          {
+            path: `commands.${command}`,
+            message: `'${rawWord}' is not a valid command: write one word after #`,
+          },
+        ];
+      const message =
+        wordsInBraces(`{${word}}`)[0] !== word
+          ? `'${rawWord}' is not a valid command: use at most 60 characters, without braces`
+          : other !== undefined && `{${word}} also belongs to the command '${other}', so it triggers both`;
+      return message ? [{ path: `commands.${command}`, message }] : [];
+    }),
+  );
+}
+
+/** The kinds of key that the sender's commands ask to attach. */
+export function requestedKeyKinds(commands: ReadonlySet<string>): SignMethod[] {
+  const kinds = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
+  return [...kinds];
+}

@@ -1,0 +1,66 @@
+/** Finds the commands of a rule set in a subject. Pure. */
+import type { MailFacts } from '../facts.ts';
+import { hasForeignKeyword } from './foreign-keywords.ts';
+import { isMisspelling } from './mistyped-commands.ts';
+import { FOREIGN_KEYWORD, IN_REPLY, STATUS_TAG_WORDS, TYPED_TAG } from './status-tag-words.ts';
+
+type Commands = Readonly<Record<string, readonly string[]>>;
+
+/** The command with which the templates offer encryption. */
+const SECURE = 'secure';
+
+/** In the words of a command, `~secure` stands for any misspelling of the command `secure`. */
+const TYPO_OF = '~';
+
+/** In the words of a command, this stands for `{sms=…}` with any number. */
+export const SMS_WORD = 'sms=';
+
+/** The name of the command whose misspellings a word stands for; null for an ordinary word. */
+export const typoTarget = (word: string): string | null => (word.startsWith(TYPO_OF) ? word.slice(1) : null);
+
+export const isTypoCommand = (words: string | readonly string[]): boolean =>
+  [words].flat().some((word) => typoTarget(word) !== null);
+
+/** `words` are the `markedWords` of the subject, if the sender is allowed to use commands. */
+export function commandFacts(
+  words: readonly string[],
+  commands: Commands,
+): Pick<MailFacts, 'commands' | 'inferredCommands'> {
+  const subjectWords = [...words, ...(words.some((word) => /^sms ?=/.test(word)) ? [SMS_WORD] : [])];
+  const matchedNames = matchCommands(subjectWords, commands);
+  const inferred = [...matchedNames].filter(
+    (name) => !commands[name]?.some((word) => subjectWords.includes(word)),
+  );
+  return { commands: matchedNames, inferredCommands: inferred.length > 0 ? inferred : undefined };
+}
+
+function matchCommands(words: readonly string[], commands: Commands): Set<string> {
+  if (words.length === 0) return new Set();
+  const subjectWords = new Set(words);
+  const defined = new Set(Object.values(commands).flat());
+  const isReply = subjectWords.delete(IN_REPLY);
+  // A keyword such as `#encrypt` keeps the meaning that the rule set gives it.
+  const isForeign =
+    subjectWords.delete(FOREIGN_KEYWORD) &&
+    ![...defined].some((word) => word.startsWith('#') && subjectWords.has(word) && hasForeignKeyword(word));
+  const unknown = [...subjectWords].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
+  // In a reply, a word such as `[Secure Message]` is usually the other side's tag. The reply is encrypted, not bounced.
+  const secureWords = commands[SECURE] ?? [];
+  if (isReply && unknown.some((word) => word.startsWith('[') && isMisspelling(word, secureWords)))
+    subjectWords.add(secureWords[0]!);
+  const isTagCommand = words.some((word) => defined.has(word) && STATUS_TAG_WORDS.has(word));
+  const isMistyped = (name: string | null): boolean => {
+    const correct = name !== null && Object.hasOwn(commands, name) ? (commands[name] ?? []) : [];
+    if (correct.length === 0 || correct.some((word) => subjectWords.has(word))) return false;
+    return unknown.some((word) => (word === TYPED_TAG ? !isTagCommand : isMisspelling(word, correct)));
+  };
+  const matched = Object.entries(commands).filter(([, expected]) =>
+    expected.some((word) => subjectWords.has(word) || isMistyped(typoTarget(word))),
+  );
+  const matchedNames = new Set(matched.map(([command]) => command));
+  // The templates of release 0.2.0 have no rule for misspellings.
+  if (!defined.has(`${TYPO_OF}${SECURE}`) && isMistyped(SECURE)) matchedNames.add(SECURE);
+  // Not bounced: a reply may have inherited the keyword, or a later rule may offer it with `subjectContains`.
+  if (isForeign && secureWords.length > 0 && !isMistyped(SECURE)) matchedNames.add(SECURE);
+  return matchedNames;
+}

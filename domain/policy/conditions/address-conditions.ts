@@ -1,0 +1,101 @@
+/**
+ * Conditions on the sender and the recipient. The fields of a definition are described in condition-kind.ts.
+ */
+import { z } from 'zod';
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
+import {
+  type ConditionDefinition,
+  choice,
+  type DescribeValue,
+  type Test,
+  text,
+  yesNo,
+} from './condition-kind.ts';
+import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
+
+interface AddressConditionSpec {
+  test(matches: Matcher): Test;
+  readonly describeValue: DescribeValue;
+}
+
+/**
+ * Address patterns: `*` matches any sequence of characters and `?` a single one; `example.org` or `@example.org`
+ * matches the whole domain and `.example.org` its subdomains; `/…/` is a regular expression (no lookaround or
+ * backreferences); `list:NAME` matches any entry of a named list.
+ */
+const addressCondition = (spec: AddressConditionSpec): ConditionDefinition<string | string[]> => ({
+  since: 1,
+  schema: z.union([text, z.array(text).min(1)]),
+  test: (operand, { lists }) => spec.test(compileOperand(operand, 'address', lists)),
+  describeValue: spec.describeValue,
+  problems: (operand, { lists }) => operandProblems(operand, 'address', lists),
+  warnings: (operand, { lists }) => addressWarnings(operand, lists),
+  field: { type: 'patterns' },
+  begin: [], // An example value would remain next to whatever the user types.
+});
+
+const METHODS = ['smime', 'openpgp', 'pdf', 'webmail'] as const;
+
+const isSenderEnrolled = (mail: MailFacts, recipient: RecipientFacts): boolean =>
+  mail.senderEnrolled && !recipient.senderIsOther;
+
+export const ADDRESS_CONDITIONS = {
+  direction: choice({
+    since: 1,
+    options: ['outgoing', 'incoming', 'internal'],
+    test: (operand) => (mail, recipient) => getDirection(mail.zone, recipient.isOurs) === operand,
+    describeValue: (mail, recipient) => getDirection(mail.zone, recipient.isOurs),
+  }),
+  sender: addressCondition({
+    test: (matches) => (mail) =>
+      [mail.sender, mail.author].some((address) => address !== null && matches(address)),
+    describeValue: ({ sender, author }) =>
+      [...new Set([sender, author])].filter((address) => address !== null).join(', '),
+  }),
+  recipient: addressCondition({
+    test: (matches) => (_mail, recipient) => matches(recipient.address),
+    describeValue: (_mail, { address }) => address,
+  }),
+  possible: choice({
+    since: 1,
+    requiredSchema: (operand) => (operand === 'webmail' ? 3 : 1),
+    options: ['smime', 'openpgp', 'pdf', 'webmail', 'none'],
+    test:
+      (operand) =>
+      (_mail, { possible }) =>
+        operand === 'none' ? !possible.smime && !possible.openpgp : possible[operand] === true,
+    describeValue: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
+  }),
+  pdfPassword: yesNo({
+    since: 1,
+    isTrue: (_mail, recipient) => recipient.hasPdfPassword,
+  }),
+  webmailAccount: yesNo({
+    since: 3,
+    isTrue: (_mail, recipient) => recipient.hasWebmailAccount === true,
+  }),
+  enrolled: choice({
+    since: 1,
+    options: ['sender', 'recipient'],
+    test: (operand) => (mail, recipient) =>
+      operand === 'sender' ? isSenderEnrolled(mail, recipient) : recipient.enrolled,
+    describeValue: (mail, recipient) =>
+      [
+        ...(isSenderEnrolled(mail, recipient) ? ['sender'] : []),
+        ...(recipient.enrolled ? ['recipient'] : []),
+      ].join(', '),
+  }),
+  senderIsOurs: yesNo({
+    since: 1,
+    isTrue: (mail, recipient) => mail.senderIsOurs && !recipient.senderIsOther,
+  }),
+  nullSender: yesNo({
+    since: 1,
+    isTrue: (mail) => mail.sender === null,
+  }),
+  isBounce: yesNo({
+    since: 2,
+    isTrue: (mail) => mail.isBounce,
+  }),
+} as const;

@@ -1,0 +1,108 @@
+/** The condition on a message's content. It tests the counts that the pipeline has recorded, and never sees text. Pure. */
+
+import { hash } from 'node:crypto';
+import { z } from 'zod';
+import { COUNT_MAX, type ContentQuery, DETECTORS } from '../content/content-query.ts';
+import type { Place, PlacedQuery } from '../content/inspection.ts';
+import { findingReasons, totalCount } from '../content-facts.ts';
+import type { RecipientFacts } from '../facts.ts';
+import { formatReason, type Reason, reason, reasonList } from '../reasons.ts';
+import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
+import type { Definitions } from './rule-set-definitions.ts';
+import { contentQueryProblems, resolveContentQuery } from './written-content-query.ts';
+
+const PLACES = ['subject', 'body', 'attachments'] as const satisfies Place[];
+
+const WORDS_MAX = 5000; // More belong in a named list.
+const PATTERNS_MAX = 50; // Each takes a pass over the text.
+
+const schema = z.strictObject({
+  words: z.array(text).max(WORDS_MAX).optional(),
+  patterns: z.array(text).max(PATTERNS_MAX).optional(),
+  detectors: z.array(z.enum(DETECTORS)).max(DETECTORS.length).optional(),
+  /** Distinct values, summed over words, patterns and detectors. Default: 1. */
+  atLeast: z.number().int().min(1).max(COUNT_MAX).optional(),
+  /** Default: everywhere. */
+  in: z.array(z.enum(PLACES)).min(1).max(PLACES.length).optional(),
+  /** Applies if a part cannot be read and the others have too few hits. It has no default, so that nobody overlooks it. */
+  unreadable: z.enum(['match', 'no-match', 'hold']),
+});
+
+type Operand = z.infer<typeof schema>;
+
+/** What to look for, and where. */
+export interface ContentSearch extends PlacedQuery {
+  /** Equal for equal searches in any rule set, so that a draft can use what was recorded for another rule. */
+  readonly key: string;
+}
+
+interface ContentTest {
+  readonly search: ContentSearch;
+  /** `perhaps` if the search has not been made, or if it is left to an operator to review unreadable content. */
+  match(recipient: RecipientFacts): PartialMatch;
+}
+
+const UNREADABLE_MATCH = { match: 'always', 'no-match': 'never', hold: 'perhaps' } as const;
+const KEY_CHARS = 20;
+
+/** By a rule set's lists, then by operand: hashing a long list takes milliseconds. */
+const testCache = new WeakMap<object, WeakMap<Operand, ContentTest>>();
+
+export function contentTest(operand: Operand, { lists }: Definitions): ContentTest {
+  const cache = testCache.get(lists.entries) ?? new WeakMap<Operand, ContentTest>();
+  const test = cache.get(operand) ?? compileTest(operand, resolveContentQuery(operand, lists));
+  testCache.set(lists.entries, cache.set(operand, test));
+  return test;
+}
+
+function compileTest(
+  { atLeast = 1, unreadable, in: selectedPlaces }: Operand,
+  query: ContentQuery,
+): ContentTest {
+  const places = PLACES.filter((place) => selectedPlaces?.includes(place) ?? true);
+  const key = hash('sha256', JSON.stringify([query, places])).slice(0, KEY_CHARS);
+  return {
+    search: { key, query, in: places },
+    match(recipient) {
+      const finding = recipient.content?.[key];
+      if (!finding) return 'perhaps';
+      if (totalCount(finding) >= atLeast) return 'always';
+      return finding.unreadable.length === 0 ? 'never' : UNREADABLE_MATCH[unreadable];
+    },
+  };
+}
+
+export function describeContentFinding({ key }: ContentSearch, recipient: RecipientFacts): Reason {
+  const finding = recipient.content?.[key];
+  if (!finding) return reason('content.notNeeded');
+  const found = findingReasons(finding);
+  return found.length === 0 ? reason('content.nothing') : reasonList(found);
+}
+
+export const content: ConditionDefinition<Operand> = {
+  since: 7,
+  schema,
+  test: (operand, definitions) => {
+    const { match } = contentTest(operand, definitions);
+    return (_mail, recipient) => match(recipient) === 'always';
+  },
+  describeValue: (_mail, recipient, operand, definitions) =>
+    formatReason(describeContentFinding(contentTest(operand, definitions).search, recipient)),
+  problems: (operand, { lists }) => {
+    const { words = [], patterns = [], detectors = [] } = operand;
+    return words.length + patterns.length + detectors.length === 0
+      ? [reason('content.problem.empty')]
+      : contentQueryProblems(operand, lists);
+  },
+  warnings: (operand, { lists }) => {
+    const { words, patterns, detectors } = resolveContentQuery(operand, lists);
+    const entries = words.flatMap((list) => list.entries);
+    const isOpenEnded = patterns.length + detectors.length > 0 || entries.some((word) => /[*/]/.test(word));
+    const { atLeast = 1 } = operand;
+    return isOpenEnded || atLeast <= entries.length
+      ? []
+      : [reason('content.problem.tooFewWords', { atLeast })];
+  },
+  field: { type: 'content', detectors: DETECTORS, places: PLACES, countMax: COUNT_MAX },
+  begin: { detectors: ['iban'], unreadable: 'hold' },
+};

@@ -1,0 +1,62 @@
+/** The words, patterns and detectors of a content condition, as written in a rule. */
+import { isRegExp, regExpProblem } from '#domain/formats/patterns/regexp-pattern.ts';
+import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
+import type { ContentQuery, Detector, WordList } from '../content/content-query.ts';
+import { type Reason, reason } from '../reasons.ts';
+import type { NamedLists } from './named-lists.ts';
+
+interface RawContentQuery {
+  readonly words?: string | readonly string[] | undefined;
+  readonly patterns?: string | readonly string[] | undefined;
+  readonly detectors?: Detector | readonly Detector[] | undefined;
+}
+
+const PROBLEMS_MAX = 5; // Per list, because every condition that uses the list repeats them.
+
+const listName = (word: string): string | undefined => /^\s*list:(\S+)\s*$/i.exec(word)?.[1]?.toLowerCase();
+const distinct = <T extends string>(values: T | readonly T[] = []): T[] => [
+  ...new Set<T>(typeof values === 'string' ? [values] : values),
+];
+
+/** Replaces references to named lists with their entries. An unknown list is empty. */
+export function resolveContentQuery(query: RawContentQuery, lists: NamedLists): ContentQuery {
+  const words = distinct(query.words);
+  const inlineWords = words.filter((word) => listName(word) === undefined);
+  const named = distinct(words.flatMap((word) => listName(word) ?? [])).map(
+    (name): WordList => ({ name, entries: Object.hasOwn(lists.entries, name) ? lists.entries[name]! : [] }),
+  );
+  return {
+    words: inlineWords.length > 0 ? [{ name: null, entries: inlineWords }, ...named] : named,
+    patterns: [query.patterns ?? []].flat(),
+    detectors: distinct(query.detectors),
+  };
+}
+
+export function contentQueryProblems(query: RawContentQuery, lists: NamedLists): Reason[] {
+  const { words, patterns } = resolveContentQuery(query, lists);
+  return [
+    ...words.flatMap(wordListProblems),
+    ...patterns.flatMap((pattern) => patternProblem(pattern) ?? []),
+  ];
+}
+
+function wordListProblems({ name, entries }: WordList): Reason[] {
+  if (name !== null && entries.length === 0) return [reason('problem.unknownList', { name })];
+  return entries
+    .flatMap((entry) => (isRegExp(entry) ? patternProblem(entry) : wordProblem(entry)) ?? [])
+    .slice(0, PROBLEMS_MAX)
+    .map((problem) => (name === null ? problem : `list '${name}': ${problem}`));
+}
+
+function wordProblem(word: string): string | null {
+  if (!/[\p{L}\p{Nd}]/u.test(word)) return `${word}: a word needs a letter or a digit`;
+  return word.trim().slice(1, -1).includes('*') ? `${word}: * is allowed only at the start or the end` : null;
+}
+
+function patternProblem(pattern: string): string | null {
+  if (!isRegExp(pattern)) return `${pattern}: write a pattern between slashes, such as /PAT-\\d{7}/`;
+  return (
+    regExpProblem(pattern) ??
+    (linearRegExp(pattern.slice(1, -1))?.('') ? `${pattern}: a pattern must not match an empty text` : null)
+  );
+}

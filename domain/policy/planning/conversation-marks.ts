@@ -1,0 +1,50 @@
+/** Why a conversation is protected, and which messages start one (docs/development/adr/0036-protected-conversations.md). Pure. */
+
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import type { RecipientPlan } from './plan.ts';
+
+/** These bits are stored. A conversation only ever gains marks. */
+export const MARK = {
+  /** A message came from the contact page or an upload link. */
+  visitor: 1,
+  /** A message was written in the reply portal or in webmail. */
+  portal: 2,
+  /** A message arrived encrypted, or was encrypted because of a keyword or its content. */
+  encrypted: 4,
+  /** The encryption of a message also covered its subject. Never the only mark. */
+  subjectHidden: 8,
+} as const;
+
+/** A union of `MARK` bits; 0 if the conversation is not protected. */
+export type Marks = number;
+
+export const visitorMessageId = (id: string, domain: string): string => `<${id}.secure-contact@${domain}>`;
+
+/** An emailed code opens a reply to a visitor. Anyone can forge that mark, so this applies only if there is no other. */
+export function conversationFacts(
+  marks: Marks,
+): Pick<MailFacts, 'isVisitorReply' | 'conversation' | 'wasSubjectHidden'> {
+  if (marks === 0) return {};
+  if (marks === MARK.visitor) return { isVisitorReply: true };
+  return {
+    conversation: marks & (MARK.visitor | MARK.portal) ? 'portal' : 'encrypted',
+    ...(marks & MARK.subjectHidden ? { wasSubjectHidden: true } : {}),
+  };
+}
+
+/** Whether a rule encrypts this message because of a keyword or its content, even if an earlier rule came first. */
+export function isConfidential(
+  { rules }: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  plan: RecipientPlan,
+): boolean {
+  const isEncrypted = plan.copies.some(({ protection }) => protection.encrypt !== null);
+  if (!isEncrypted && plan.end.kind === 'delivered') return false;
+  return rules.some(({ rule, matches, isConfidential: test }) => {
+    if (!test) return false;
+    // A rule applies without matching if content cannot be inspected (plan-uncertain.ts).
+    return matches(mail, recipient) ? test(mail, recipient) : rule.name === plan.rule;
+  });
+}

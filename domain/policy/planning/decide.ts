@@ -1,0 +1,108 @@
+/**
+ * Decides what happens to a message, given its facts and a rule set. Pure, and shared by the mail pipeline, dry runs,
+ * the replay of past decisions and the testing of a draft against recent mail.
+ */
+
+import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
+import { reason } from '../reasons.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import { portalCopyScan } from '../rules/scan-coverage.ts';
+import { monitorReasons } from './monitor-rules.ts';
+import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
+import { effectiveFacts } from './plan-commands.ts';
+import { withContentFindings } from './plan-content.ts';
+import { planWithConversation } from './plan-conversation.ts';
+import { type DelegateView, planDelegates } from './plan-delegates.ts';
+import { allFailedLookups, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
+import { planWithFirstDecision } from './plan-first-decision.ts';
+import { planKeys } from './plan-keys.ts';
+import { planScan } from './plan-scan.ts';
+import { planTlsFallback } from './plan-tls-fallback.ts';
+
+/** The input of a decision. It contains everything a rule can test, so that it can be recorded (decision-record.ts). */
+export interface DecisionView {
+  readonly mail: MailFacts;
+  /** The envelope recipients, in envelope order. */
+  readonly recipients: readonly RecipientFacts[];
+  /** Facts about other addresses that rules refer to (referenced-addresses.ts). */
+  readonly others?: readonly RecipientFacts[];
+  /** The names of `hold` rules from whose quarantine an operator has released the message. */
+  readonly past: readonly string[];
+  /** The message is an external user's own copy of a reply written in the portal. No rules are evaluated. */
+  readonly isPortalCopy: boolean;
+  /** The raw words behind `mail.commands`, for replay with a rule set that defines other commands (subject-commands.ts). */
+  readonly wordsGiven: readonly string[];
+}
+
+/** The view for a single recipient. The other envelope recipients stay available, because a rule may refer to them. */
+export const singleRecipientView = (view: DecisionView, recipient: RecipientFacts): DecisionView => ({
+  ...view,
+  recipients: [recipient],
+  others: [...view.recipients, ...(view.others ?? [])],
+});
+
+/** Returns the rule set that applies to a recipient. */
+export type RuleSetLookup = (recipient: string) => CompiledRuleSet;
+
+export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] {
+  const { mail, recipients, past: overriddenRules, isPortalCopy } = view;
+  const others = new Map([...recipients, ...(view.others ?? [])].map((party) => [party.address, party]));
+  const planOne = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan =>
+    planWithFirstDecision(ruleSetFor(recipient.address), recipient, overriddenRules, (ruleSet) =>
+      applyRules(ruleSet, recipient, others),
+    );
+  const applyRules = (
+    ruleSet: CompiledRuleSet,
+    recipient: RecipientFacts,
+    others: ReadonlyMap<string, RecipientFacts>,
+  ): RecipientPlan => {
+    const planFor = (facts: RecipientFacts): RecipientPlan =>
+      planWithConversation(ruleSet, mail, facts, overriddenRules, others);
+    const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
+    const view = { ruleSet, mail: effectiveFacts(mail, planned), recipient, overriddenRules, others };
+    const complete = planTlsFallback(
+      planDelegates(planKeys(planned, mail, recipient), view),
+      mail,
+      recipient,
+    );
+    return withMonitors(complete, view);
+  };
+  const hasFailures = [...others.values()].some((party) => allFailedLookups(party).length > 0);
+  const assumed = hasFailures
+    ? new Map([...others].map(([address, party]) => [address, withKeysAssumed(party)]))
+    : null;
+  const planBeforeScan = (recipient: RecipientFacts): RecipientPlan => {
+    if (isPortalCopy) return planPortalCopy(recipient.address, ruleSetFor(recipient.address));
+    const plan = planOne(recipient, others);
+    if (!assumed) return plan;
+    const withKeys = planOne(withKeysAssumed(recipient), assumed);
+    const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => others.get(protectFor) ?? []);
+    const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
+    return planFailedLookup(plan, withKeys, failed, mail);
+  };
+  return recipients.map((recipient) =>
+    planScan(planBeforeScan(recipient), recipient.scan, mail, overriddenRules),
+  );
+}
+
+function withMonitors(plan: RecipientPlan, { ruleSet, mail, recipient }: DelegateView): RecipientPlan {
+  if (ruleSet.monitors.length === 0 || getDirection(mail.zone, recipient.isOurs) === 'relay') return plan;
+  return { ...plan, reasons: [...plan.reasons, ...monitorReasons(ruleSet, mail, recipient, plan.rule)] };
+}
+
+/** An external user's own copy of a portal reply is always a PDF, regardless of the rules (SpoolHeader.portalCopy). */
+function planPortalCopy(recipient: string, { book }: CompiledRuleSet): RecipientPlan {
+  const copy: Copy = {
+    deliverTo: recipient,
+    untouched: false,
+    decrypt: false,
+    verify: null,
+    // Unsigned: the gateway never signs content that came from outside.
+    protection: { ...UNPROTECTED, encrypt: 'pdf' },
+    headerEdits: [],
+  };
+  const reasons = [reason('step.portalCopy')];
+  const scan = portalCopyScan(book.rules);
+  const asks = scan && { asks: { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan } };
+  return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, ...asks, reasons };
+}

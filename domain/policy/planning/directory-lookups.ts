@@ -1,0 +1,40 @@
+/**
+ * Determines which addresses must be looked up in a directory before a message is decided: only those on which the
+ * choice of rule or a sign-in by SMS actually depends. Pure.
+ */
+
+import { getSignInMethods } from '../actions.ts';
+import { getUserFacts } from '../conditions/directory-conditions.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { candidateRules, evaluateRule } from '../rules/candidate-rules.ts';
+import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
+
+/** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
+export function requiredDirectoryLookups(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+): string[] {
+  const hasPendingLookup = [getUserFacts('sender', mail, recipient), recipient.person].some(
+    (user) => user?.unknown?.because === 'not-asked',
+  );
+  if (!hasPendingLookup) return [];
+  // A command that would remove protection is ignored, so the rules are also evaluated without commands.
+  const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
+  const candidates = variants.map((variant) =>
+    candidateRules(ruleSet, variant, recipient, overriddenRules, true),
+  );
+  const parties = new Set(candidates.flatMap((candidate) => [...candidate.unknownParties]));
+  for (const monitor of ruleSet.monitors)
+    for (const party of evaluateRule(ruleSet, monitor, mail, recipient, true).unknownParties)
+      parties.add(party);
+  const mayUseSms = ({ rule }: CompiledRule): boolean =>
+    rule.passes.some(({ actions }) => actions.some((action) => getSignInMethods(action)?.includes('sms')));
+  if (recipient.sms === 'directory-pending' && candidates.some(({ rules }) => rules.some(mayUseSms)))
+    parties.add('recipient');
+  return [...parties].flatMap((party) => {
+    const { unknown } = getUserFacts(party, mail, recipient);
+    return unknown?.because === 'not-asked' ? unknown.addresses : [];
+  });
+}

@@ -1,0 +1,69 @@
+/**
+ * Rules in monitor mode: they are evaluated in their place, but only add a reason to the plan. Message tracking and the
+ * statistics count those reasons. Pure.
+ */
+
+import { ruleFindingReason } from '../content-facts.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { type Reason, reason } from '../reasons.ts';
+import { evaluateRule } from '../rules/candidate-rules.ts';
+import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
+import type { Rule } from '../rules/rule.ts';
+import { ruleFindings, rulePosition } from './plan-content.ts';
+
+/** The effect that a rule would have had. `unreadable`: quarantine, because the content could not be read. */
+export const MONITOR_EFFECTS = ['encrypt', 'hold', 'unreadable', 'bounce', 'delete', 'deliver'] as const;
+export type MonitorEffect = (typeof MONITOR_EFFECTS)[number];
+
+interface MonitorMatch {
+  readonly rule: string;
+  readonly effect: MonitorEffect;
+}
+
+/** `decidedBy` is the name of the rule that applied. Monitor rules after it are not reached. */
+export function monitorReasons(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  decidedBy: string | null,
+): Reason[] {
+  return reachedMonitors(ruleSet, decidedBy).flatMap((monitor) => {
+    const { match, undecidedSearches } = evaluateRule(ruleSet, monitor, mail, recipient);
+    if (match === 'never') return [];
+    const rule = monitor.rule.name;
+    const isUnreadable =
+      undecidedSearches.length > 0 && undecidedSearches.every(({ key }) => recipient.content?.[key]);
+    if (match === 'perhaps' && !isUnreadable) return [reason('monitor.undecided', { rule })];
+    const effect = match === 'always' ? monitorEffect(monitor.rule) : 'unreadable';
+    return [
+      reason(`monitor.would.${effect}`, { rule }),
+      ...ruleFindings(monitor, recipient).map(ruleFindingReason),
+    ];
+  });
+}
+
+export function reachedMonitors(ruleSet: CompiledRuleSet, decidedBy: string | null): CompiledRule[] {
+  const end = rulePosition(ruleSet, decidedBy);
+  return ruleSet.monitors.filter(({ position }) => position < end);
+}
+
+/** From the actions alone: keys are not looked up for a rule that does not act. */
+function monitorEffect({ passes }: Rule): MonitorEffect {
+  const hasAction = (name: string, searched = passes): boolean =>
+    searched.some(({ actions }) => actions.some((action) => action.do === name));
+  if (hasAction('hold')) return 'hold';
+  if (hasAction('backToSender')) return 'bounce';
+  if (hasAction('delete')) return 'delete';
+  const ownPasses = passes.filter(({ deliverTo }) => deliverTo === undefined);
+  return hasAction('encrypt', ownPasses) ? 'encrypt' : 'deliver';
+}
+
+const MATCH_CODE = 'monitor.would.';
+
+/** The matches among the reasons of a decision. */
+export const monitorMatches = (reasons: readonly Reason[] = []): MonitorMatch[] =>
+  reasons.flatMap((step) =>
+    typeof step !== 'string' && step.code.startsWith(MATCH_CODE)
+      ? [{ rule: String(step.params?.rule), effect: step.code.slice(MATCH_CODE.length) as MonitorEffect }]
+      : [],
+  );

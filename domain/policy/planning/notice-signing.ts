@@ -1,0 +1,38 @@
+/** How the emails about a protected message are signed: its notification, and invitations, reminders and codes. */
+import type { SignMethod } from '../facts.ts';
+import { isEnforced } from '../rules/rule.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+import type { DomainSigningMode } from './plan.ts';
+
+export interface NoticeSigning {
+  readonly method: SignMethod;
+  /** Default: the author's own keys. */
+  readonly signAs?: DomainSigningMode | undefined;
+  /** Signs only with a publicly trusted certificate. */
+  readonly onlyIfTrusted?: true;
+}
+
+/**
+ * For an email whose message, and therefore whose rule, is not at hand. It is signed only if every rule that delivers
+ * by this method signs, since a signature from a CA that the recipient does not trust causes a warning.
+ */
+export function findNoticeSigning(
+  ruleSet: RuleSet | undefined,
+  delivery: 'webmail' | 'pdf',
+): NoticeSigning | undefined {
+  const signatures = (ruleSet?.rules ?? [])
+    .filter(isEnforced)
+    .flatMap(({ passes }) => passes)
+    .filter(({ actions }) =>
+      actions.some((action) =>
+        action.do === 'encrypt'
+          ? action.methods.includes(delivery)
+          : action.do === 'linkFiles' && delivery === 'webmail',
+      ),
+    )
+    .map(({ actions }) => actions.find((action) => action.do === 'sign'));
+  const [first] = signatures;
+  if (!first || signatures.includes(undefined)) return undefined;
+  const onlyIfTrusted = signatures.some((signature) => signature?.onlyIfTrusted);
+  return { method: first.method ?? 'smime', signAs: first.as, ...(onlyIfTrusted && { onlyIfTrusted }) };
+}

@@ -1,0 +1,77 @@
+/**
+ * Plans the copies for the delegates of an absent user. Pure.
+ *
+ * A delegate receives what the absent user would have read, protected with the delegate's keys. If that is not
+ * possible, the absent user receives the message, so nothing is lost.
+ */
+
+import type { DelegateFacts, MailFacts, RecipientFacts } from '../facts.ts';
+import { type Reason, reason } from '../reasons.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import type { Copy, RecipientPlan } from './plan.ts';
+import { planUnderUncertainty } from './plan-uncertain.ts';
+
+export interface DelegateView {
+  readonly ruleSet: CompiledRuleSet;
+  readonly mail: MailFacts;
+  readonly recipient: RecipientFacts;
+  /** The `hold` rules that an operator has overridden for this message. */
+  readonly overriddenRules: readonly string[];
+  /** As for `planRecipient`. */
+  readonly others?: ReadonlyMap<string, RecipientFacts>;
+}
+
+export function planDelegates(plan: RecipientPlan, view: DelegateView): RecipientPlan {
+  const { recipient } = view;
+  const { readers = [], alone = false } = recipient.absent ?? {};
+  const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
+  if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isForRecipient)) return plan;
+  const reasons = [...plan.reasons];
+  const copies: Copy[] = [];
+  for (const delegate of readers) {
+    const { address } = delegate;
+    const result = planDelegateCopies(delegate, view);
+    if (Array.isArray(result)) {
+      reasons.push(reason('step.delegateCopy', { address }));
+      copies.push(...result);
+    } else reasons.push(reason('step.noDelegateCopy', { address, cause: result }));
+  }
+  const remaining =
+    alone && copies.length > 0 ? plan.copies.filter((copy) => !isForRecipient(copy)) : plan.copies;
+  return { ...plan, copies: [...remaining, ...copies], reasons };
+}
+
+/** Returns the delegate's copies, or the reason why there are none. */
+function planDelegateCopies(
+  delegate: DelegateFacts,
+  { ruleSet, mail, recipient, overriddenRules, others }: DelegateView,
+): Copy[] | Reason {
+  if (!delegate.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
+    return reason('cause.private');
+  if (delegate.isAddressed) return reason('cause.delegateIsRecipient');
+  const delegatePlan = planUnderUncertainty(
+    ruleSet,
+    mail,
+    asDelegate(recipient, delegate),
+    overriddenRules,
+    others,
+  );
+  if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
+  const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
+  const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
+  const readable = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
+  if (readable.length === 0) return reason('cause.onlyRecipientDecrypts');
+  return readable.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
+}
+
+/** The absent user's facts, with the delegate's keys. */
+export function asDelegate(
+  { absent: _, client: __, ...facts }: RecipientFacts,
+  { possible, impossibleBecause, client }: DelegateFacts,
+): RecipientFacts {
+  return { ...facts, possible, impossibleBecause, ...(client && { client }) };
+}
+
+/** Whether the sensitivity marks a message as personal rather than business mail. */
+export const isPersonal = (sensitivity: string | null): boolean =>
+  sensitivity === 'private' || sensitivity === 'personal';

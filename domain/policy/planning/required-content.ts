@@ -1,0 +1,64 @@
+/** Determines which searches of the content a recipient's decision depends on. No others are made. Pure. */
+
+import type { ContentSearch } from '../conditions/content-condition.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
+import { candidateRules, evaluateRule } from '../rules/candidate-rules.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import { reachedMonitors } from './monitor-rules.ts';
+import { leavesUnencrypted, omitCommands } from './plan-commands.ts';
+import { conversationVariants } from './plan-conversation.ts';
+import { asDelegate } from './plan-delegates.ts';
+import { withKeysAssumed } from './plan-failed-lookup.ts';
+import { planUnderUncertainty } from './plan-uncertain.ts';
+
+type SearchFinder = (
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+) => ContentSearch[];
+
+const filterMissing = (searches: readonly ContentSearch[], { content }: RecipientFacts): ContentSearch[] =>
+  searches.filter(({ key }) => !content?.[key]);
+
+/** The searches that are still missing, for every variant of the facts that `decide` evaluates. */
+export const requiredSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) =>
+  conversationVariants(mail).flatMap((variant) =>
+    missingSearches(ruleSet, variant, recipient, overriddenRules),
+  );
+
+const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) => {
+  if (!ruleSet.testsContent || getDirection(mail.zone, recipient.isOurs) === 'relay') return [];
+  const { failedLookups, absent } = recipient;
+  const variants = [recipient, ...(failedLookups || absent ? [withKeysAssumed(recipient)] : [])].flatMap(
+    (variant) => [
+      variant,
+      ...(variant.absent?.readers ?? []).map((delegate) => asDelegate(variant, delegate)),
+    ],
+  );
+  return variants.flatMap((facts) => {
+    const searchesFor = (variant: MailFacts): ContentSearch[] =>
+      filterMissing(candidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
+    const searches = searchesFor(mail);
+    // A command that would remove protection is ignored (plan-commands.ts).
+    const mayIgnoreCommands =
+      mail.commands.size > 0 &&
+      !ruleSet.book.commandsMayUnprotect &&
+      (searches.length > 0 ||
+        leavesUnencrypted(planUnderUncertainty(ruleSet, mail, facts, overriddenRules), mail, facts));
+    return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(omitCommands(mail))])] : searches;
+  });
+};
+
+/** The missing searches of the monitor rules before `decidedBy`, the rule that applies. */
+export const monitorSearches = (
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  decidedBy: string | null,
+): ContentSearch[] =>
+  getDirection(mail.zone, recipient.isOurs) === 'relay'
+    ? []
+    : reachedMonitors(ruleSet, decidedBy).flatMap((monitor) =>
+        filterMissing(evaluateRule(ruleSet, monitor, mail, recipient).undecidedSearches, recipient),
+      );

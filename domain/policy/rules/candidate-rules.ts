@@ -1,0 +1,214 @@
+/**
+ * Finds the rules that might apply when directory data for the sender or a recipient is incomplete, or when a message
+ * has content that has not been or cannot be inspected. Pure.
+ *
+ * Conditions on such facts are three-valued. `not` leaves `perhaps` unchanged, so an unknown fact never counts for or
+ * against a rule. A rule that the message asks for is combined with each candidate after it (combine-rules.ts).
+ */
+
+import { compileAttachmentMatch, hasUnknownFiles } from '../conditions/attachment-condition.ts';
+import { type Condition, compileCondition } from '../conditions/condition.ts';
+import type { PartialMatch } from '../conditions/condition-kind.ts';
+import { type ContentSearch, contentTest } from '../conditions/content-condition.ts';
+import { getUserFacts, type Party } from '../conditions/directory-conditions.ts';
+import { AUTHENTICATION_CONDITIONS } from '../conditions/message-conditions.ts';
+import { OPPOSITE } from '../conditions/partial-match.ts';
+import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { OVERRIDES } from '../overrides.ts';
+import { combineRules } from './combine-rules.ts';
+import { type CompiledRule, type CompiledRuleSet, chooseRule, isSkipped } from './compile.ts';
+import { needsDecryptedTypes } from './detected-types.ts';
+import { createRuleFilter } from './rule-filter.ts';
+import type { RuleSet } from './rule-set.ts';
+
+interface Evaluation {
+  readonly mail: MailFacts;
+  readonly recipient: RecipientFacts;
+  /** Collects the parties whose unknown directory data a condition needed. */
+  readonly unknownParties: Set<Party>;
+  /** Collects the searches that left a condition on content undecided. */
+  readonly undecidedSearches: ContentSearch[];
+  /** SPF, DKIM and the other authentication checks have not run yet. */
+  readonly isEarly: boolean;
+}
+
+type Evaluator = (evaluation: Evaluation) => PartialMatch;
+
+export interface CandidateRules {
+  /** In rule set order. Unless `hasDefiniteMatch` is set, it is also possible that no rule applies. */
+  readonly rules: readonly CompiledRule[];
+  readonly hasDefiniteMatch: boolean;
+  /** The parties whose directory data would settle the result. */
+  readonly unknownParties: ReadonlySet<Party>;
+  /** The searches that have not been made, or whose unreadable content is left to an operator. */
+  readonly undecidedSearches: readonly ContentSearch[];
+}
+
+/** True for nearly all messages, unless rules test content. Otherwise the decision needs `candidateRules`. */
+export function firstMatchDecides(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+): boolean {
+  if (hasUnknownFacts(ruleSet, mail, recipient)) return false;
+  const first = ruleSet.testsRequests && chooseRule(ruleSet, mail, recipient, overriddenRules);
+  return !first || !isRequested(first, mail, recipient);
+}
+
+const isRequested = ({ requests }: CompiledRule, mail: MailFacts, recipient: RecipientFacts): boolean =>
+  mail.zone === 'inside' && !mail.isFirstMatchOnly && requests.some((test) => test(mail, recipient));
+
+const hasUnknownFacts = (ruleSet: CompiledRuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
+  ruleSet.testsContent ||
+  Boolean((recipient.senderPerson ?? mail.senderPerson)?.unknown ?? recipient.person?.unknown) ||
+  hasUnknownFiles(mail, recipient) ||
+  needsDecryptedTypes(ruleSet.book, mail, recipient);
+
+export function candidateRules(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+  isEarly = false,
+): CandidateRules {
+  const unknownParties = new Set<Party>();
+  const rules: CompiledRule[] = [];
+  const undecidedSearches: ContentSearch[] = [];
+  /** The combination of the requested rules that certainly match. */
+  let requested: CompiledRule | undefined;
+  const possiblyRequested: CompiledRule[] = [];
+  const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
+    if (isSkipped(rule.rule, overriddenRules)) return 'on';
+    const ruleSearches: ContentSearch[] = [];
+    const result = getEvaluator(
+      ruleSet,
+      rule,
+    )({ mail, recipient: facts, unknownParties, undecidedSearches: ruleSearches, isEarly });
+    if (result === 'never') return 'never';
+    // An operator has released the message from the quarantine that this uncertainty caused.
+    const isReleased =
+      ruleSearches.length === 0
+        ? overriddenRules.includes(rule.rule.name)
+        : overriddenRules.includes(OVERRIDES.unreadable) &&
+          stopsMessage(rule) &&
+          ruleSearches.every(({ key }) => facts.content?.[key]);
+    if (result === 'perhaps' && unknownParties.size === 0 && isReleased) return 'on';
+    undecidedSearches.push(...ruleSearches);
+    const combined = requested ? combineRules(requested, rule) : rule;
+    const isRequest = isRequested(rule, mail, facts);
+    rules.push(...possiblyRequested.map((earlier) => combineRules(earlier, rule)));
+    if (result === 'perhaps') {
+      // An operator overrides the uncertain match by this rule's name.
+      rules.push({ ...combined, searches: rule.searches, rule: { ...combined.rule, name: rule.rule.name } });
+      if (isRequest) possiblyRequested.push(combined);
+    } else if (isRequest) requested = combined;
+    else rules.push(combined);
+    return result === 'always' && !isRequest ? 'end' : 'on';
+  });
+  if (!last && requested) rules.push(requested);
+  return {
+    rules,
+    hasDefiniteMatch: last !== null || requested !== undefined,
+    unknownParties,
+    undecidedSearches,
+  };
+}
+
+const stopsMessage = ({ rule }: CompiledRule): boolean =>
+  rule.passes.some(({ actions }) =>
+    actions.some((action) => ['hold', 'delete', 'backToSender'].includes(action.do)),
+  );
+
+/** Evaluates one rule on its own. The other fields of the result are as in `CandidateRules`. */
+export function evaluateRule(
+  ruleSet: CompiledRuleSet,
+  rule: CompiledRule,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  isEarly = false,
+): Pick<CandidateRules, 'unknownParties' | 'undecidedSearches'> & { readonly match: PartialMatch } {
+  const unknownParties = new Set<Party>();
+  const undecidedSearches: ContentSearch[] = [];
+  return {
+    match: getEvaluator(ruleSet, rule)({ mail, recipient, unknownParties, undecidedSearches, isEarly }),
+    unknownParties,
+    undecidedSearches,
+  };
+}
+
+const filter = createRuleFilter<CompiledRule>();
+const earlyFilter = createRuleFilter<CompiledRule>();
+
+/** Compiled the first time a rule is uncertain, which never happens for most rule sets. */
+const evaluatorCache = new WeakMap<CompiledRule, Evaluator>();
+/** Each list is compiled once, however many rules refer to it. */
+const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
+
+function getEvaluator({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
+  const cached = evaluatorCache.get(rule);
+  if (cached) return cached;
+  const definitions = definitionsByRuleSet.get(ruleSet) ?? compileDefinitions(ruleSet);
+  definitionsByRuleSet.set(ruleSet, definitions);
+  const evaluator = compileEvaluator(rule.rule.when, definitions);
+  evaluatorCache.set(rule, evaluator);
+  return evaluator;
+}
+
+function compileEvaluator(condition: Condition, definitions: Definitions): Evaluator {
+  if ('not' in condition) {
+    const member = compileEvaluator(condition.not, definitions);
+    return (evaluation) => OPPOSITE[member(evaluation)];
+  }
+  if ('all' in condition) return compileGroup(condition.all, definitions, 'never', 'always');
+  if ('any' in condition) return compileGroup(condition.any, definitions, 'always', 'never');
+  if ('attachment' in condition) {
+    const result = compileAttachmentMatch(condition.attachment, definitions);
+    return ({ mail, recipient }) => result(mail, recipient);
+  }
+  if ('content' in condition) {
+    const { search, match } = contentTest(condition.content, definitions);
+    return ({ recipient, undecidedSearches }) => {
+      const result = match(recipient);
+      if (result === 'perhaps') undecidedSearches.push(search);
+      return result;
+    };
+  }
+  const test = compileCondition(condition, definitions);
+  const party =
+    'group' in condition ? condition.group.of : 'attribute' in condition ? condition.attribute.of : null;
+  const needsAuthentication = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in condition);
+  return ({ mail, recipient, unknownParties, isEarly }) => {
+    if (needsAuthentication && isEarly) return 'perhaps';
+    const matches = test(mail, recipient);
+    const unknown = party && getUserFacts(party, mail, recipient).unknown;
+    if (!party || !unknown || (matches && !unknown.isOld)) return matches ? 'always' : 'never';
+    unknownParties.add(party);
+    return 'perhaps';
+  };
+}
+
+/** `decisive` is the member result that short-circuits the group. */
+function compileGroup(
+  members: readonly Condition[],
+  definitions: Definitions,
+  decisive: PartialMatch,
+  otherwise: PartialMatch,
+): Evaluator {
+  const evaluators = members.map((member) => compileEvaluator(member, definitions));
+  return (evaluation) => {
+    // Directory data and content are needed only if the known facts have not already decided the group.
+    const unknownParties = new Set<Party>();
+    const undecidedSearches: ContentSearch[] = [];
+    const results: PartialMatch[] = [];
+    for (const member of evaluators) {
+      const result = member({ ...evaluation, unknownParties, undecidedSearches });
+      if (result === decisive) return decisive;
+      results.push(result);
+    }
+    for (const party of unknownParties) evaluation.unknownParties.add(party);
+    evaluation.undecidedSearches.push(...undecidedSearches);
+    return results.includes('perhaps') ? 'perhaps' : otherwise;
+  };
+}

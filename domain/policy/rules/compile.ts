@@ -1,0 +1,108 @@
+/** Compiles a rule set into one function per rule, so that decisions involve no parsing: 1,000 rules take about a millisecond. */
+
+import { compileCondition, flattenConditions } from '../conditions/condition.ts';
+import type { Test } from '../conditions/condition-kind.ts';
+import { type ContentSearch, contentTest } from '../conditions/content-condition.ts';
+import { compileOperand } from '../conditions/named-lists.ts';
+import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { confidentialConditions, requestConditions } from './protection-requests.ts';
+import { isEnabled, type Rule } from './rule.ts';
+import { createRuleFilter } from './rule-filter.ts';
+import type { RuleSet } from './rule-set.ts';
+
+export interface CompiledRule {
+  readonly rule: Rule;
+  /** The index among the enabled rules. */
+  readonly position: number;
+  readonly matches: Test;
+  /** Whether a keyword or content that the rule encrypts is present. Null if it tests for none. */
+  readonly isConfidential: Test | null;
+  /** The searches that its content conditions need. */
+  readonly searches: readonly ContentSearch[];
+  /** The tests by which a message asks for this rule's protection (protection-requests.ts). */
+  readonly requests: readonly Test[];
+  /** For a combination of rules (combine-rules.ts), their names. */
+  readonly combines?: readonly string[];
+}
+
+export interface CompiledRuleSet {
+  /** The source rule set. */
+  readonly book: RuleSet;
+  /** The enabled rules, except those in monitor mode. */
+  readonly rules: readonly CompiledRule[];
+  readonly monitors: readonly CompiledRule[];
+  /** Whether one of `rules` has a condition on content. */
+  readonly testsContent: boolean;
+  /** Whether one of `rules` has `requests`. */
+  readonly testsRequests: boolean;
+  /** Whether one of `rules` has the condition `protectedConversation`. */
+  readonly testsConversation: boolean;
+  /** Whether this author's encrypted messages start no protected conversation. */
+  readonly encryptsEverything: (address: string) => boolean;
+}
+
+/** The rule set must have passed `parseRuleSet`. */
+export function compileRuleSet(source: RuleSet): CompiledRuleSet {
+  const definitions = compileDefinitions(source);
+  const enabled = source.rules.filter(isEnabled).map((rule, position) => ({
+    rule,
+    position,
+    matches: compileCondition(rule.when, definitions),
+    isConfidential: confidentialTest(rule, definitions),
+    searches: flattenConditions(rule.when).flatMap((condition) =>
+      'content' in condition ? [contentTest(condition.content, definitions).search] : [],
+    ),
+    requests: requestConditions(rule, source).map((request) => compileCondition(request, definitions)),
+  }));
+  const rules = enabled.filter(({ rule }) => !rule.monitor);
+  const monitors = enabled.filter(({ rule }) => rule.monitor);
+  const encryptsEverything = compileOperand(
+    source.conversationExceptions ?? [],
+    'address',
+    definitions.lists,
+  );
+  return {
+    book: source,
+    rules,
+    monitors,
+    testsRequests: rules.some(({ requests }) => requests.length > 0),
+    encryptsEverything,
+    testsConversation: rules.some(({ rule }) => testsConversation(rule)),
+    testsContent: rules.some(({ searches }) => searches.length > 0),
+  };
+}
+
+export const testsConversation = ({ when }: Rule): boolean =>
+  flattenConditions(when).some((single) => 'protectedConversation' in single);
+
+function confidentialTest(rule: Rule, definitions: Definitions): Test | null {
+  // A reply inherits the marks of its conversation, and does not start one.
+  const conditions = confidentialConditions(rule).filter(
+    (condition) => !('protectedConversation' in condition),
+  );
+  return conditions.length === 0 ? null : compileCondition({ any: conditions }, definitions);
+}
+
+const filter = createRuleFilter<CompiledRule>();
+
+/**
+ * The first rule that matches for this recipient, or null. A rule listed in `overriddenRules` is skipped as long as it has a
+ * `hold` action.
+ */
+export function chooseRule(
+  compiled: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+): CompiledRule | null {
+  return filter(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
+    if (!matches(mail, facts)) return 'never';
+    return isSkipped(rule, overriddenRules) ? 'on' : 'end';
+  });
+}
+
+/** Whether an operator has released the message from this rule's quarantine. */
+export const isSkipped = ({ name, passes }: Rule, overriddenRules: readonly string[]): boolean =>
+  overriddenRules.includes(name) &&
+  passes.some(({ actions }) => actions.some(({ do: action }) => action === 'hold'));

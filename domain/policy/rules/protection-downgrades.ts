@@ -1,0 +1,80 @@
+/**
+ * Finds subject commands that would remove protection, by letting a message go out unencrypted or bypass a rule that
+ * would stop it. Such commands are ignored (plan-commands.ts): senders know better than rules what needs protection,
+ * but are not trusted to say what does not. Pure.
+ */
+import type { Pass } from '../actions.ts';
+import { type Condition, referencedCommands } from '../conditions/condition.ts';
+import { partialMatch } from '../conditions/partial-match.ts';
+import { conjuncts, excludes } from '../conditions/rule-overlap.ts';
+import { reason } from '../reasons.ts';
+import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
+import type { Rule } from './rule.ts';
+
+const NO_COMMANDS: ReadonlySet<string> = new Set();
+/** Commands are honoured only in mail from inside. */
+const FROM_INSIDE = ['outgoing', 'internal'] as const;
+
+export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
+  const commands = new Set(rules.flatMap(({ when }) => referencedCommands(when)));
+  const problems = new Map<string, RuleSetProblem>();
+  for (const command of commands)
+    for (const direction of FROM_INSIDE) {
+      const withCommand = { direction, commands: new Set([command]) };
+      const withoutCommand = { direction, commands: NO_COMMANDS };
+      for (const [index, rule] of rules.entries()) {
+        const isProtecting = isProtective(rule);
+        const isTurnedOn =
+          partialMatch(rule.when, withoutCommand) === 'never' &&
+          partialMatch(rule.when, withCommand) !== 'never';
+        const isTurnedOff =
+          partialMatch(rule.when, withCommand) === 'never' &&
+          partialMatch(rule.when, withoutCommand) !== 'never';
+        if (isProtecting ? !isTurnedOff : !isTurnedOn) continue;
+        // The rule that would apply instead.
+        const other = nextRule(
+          rules,
+          index,
+          isProtecting ? withCommand : withoutCommand,
+          !isProtecting,
+          rule,
+        );
+        if (!other) continue;
+        const [weak, strong] = isProtecting ? [other, rule] : [rule, other];
+        const problem = reason('problem.downgrade', { command, strong: strong.name, weak: weak.name });
+        problems.set(`${index} ${command}`, problemAt(`rules.${index}.when`, problem));
+      }
+    }
+  return [...problems.values()];
+}
+
+/** The first rule after `index` for which `isProtective` equals `isProtecting`. The search stops at a rule that always matches. */
+function nextRule(
+  rules: readonly Rule[],
+  index: number,
+  known: Parameters<typeof partialMatch>[1],
+  isProtecting: boolean,
+  from: Rule,
+): Rule | null {
+  for (const rule of rules.slice(index + 1)) {
+    const match = partialMatch(rule.when, known);
+    if (match === 'never' || excludes(from.when, rule.when)) continue;
+    if (isProtective(rule) === isProtecting) return rule;
+    if (match === 'always') return null;
+  }
+  return null;
+}
+
+/** Whether the rule never delivers the message to the recipient unencrypted. */
+export const isProtective = ({ passes, when }: Rule): boolean =>
+  passes.every((pass) => pass.deliverTo !== undefined || isProtectivePass(pass)) || isEncryptedAlready(when);
+
+const isProtectivePass = ({ actions }: Pass): boolean =>
+  actions.some(
+    (action) =>
+      ['hold', 'delete', 'backToSender'].includes(action.do) ||
+      (action.do === 'encrypt' && action.otherwise !== 'clear'),
+  );
+
+const isEncryptedAlready = (when: Condition): boolean =>
+  conjuncts(when).some((part) => 'isEncrypted' in part && part.isEncrypted);

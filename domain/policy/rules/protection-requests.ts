@@ -1,0 +1,64 @@
+/**
+ * Recognises the rules that protect a message because the message asks for it. Such a rule does not end the evaluation:
+ * it is combined with the next rule that matches (combine-rules.ts), so that asking never gives less. Pure.
+ */
+import type { Condition, SingleCondition } from '../conditions/condition.ts';
+import type { Rule } from './rule.ts';
+import { deliversToRecipient, recipientAction } from './rule-actions.ts';
+import type { RuleSet } from './rule-set.ts';
+
+const REQUEST_KINDS = ['command', 'subjectContains', 'header', 'sensitivity', 'label', 'priority'];
+
+/** These fields say what kind of message it is. Rules test them to make exceptions. */
+const DESCRIPTIVE_FIELD =
+  /^(?:auto-submitted|precedence|list-.*|content-.*|x-auto-response-suppress|x-mailer|user-agent|from|sender|to|cc|received)$/i;
+
+function isRequest(condition: SingleCondition): boolean {
+  if ('header' in condition) return !DESCRIPTIVE_FIELD.test(condition.header.name);
+  if ('protectedConversation' in condition) return condition.protectedConversation;
+  return REQUEST_KINDS.some((kind) => kind in condition);
+}
+
+/** Leaves out the conditions that are negated. */
+function affirmedConditions(condition: Condition, isNegated = false): SingleCondition[] {
+  if ('all' in condition) return condition.all.flatMap((member) => affirmedConditions(member, isNegated));
+  if ('any' in condition) return condition.any.flatMap((member) => affirmedConditions(member, isNegated));
+  if ('not' in condition) return affirmedConditions(condition.not, !isNegated);
+  return isNegated ? [] : [condition];
+}
+
+const findRequests = (condition: Condition): SingleCondition[] =>
+  affirmedConditions(condition).filter(isRequest);
+
+/** The conditions by which the rule encrypts a message for what it says, rather than for who exchanges it. */
+export function confidentialConditions(rule: Rule): SingleCondition[] {
+  if (!recipientAction(rule, 'encrypt')) return [];
+  return affirmedConditions(rule.when).filter(
+    (condition) => isRequest(condition) || 'content' in condition || 'attachment' in condition,
+  );
+}
+
+/** The conditions of the rule by which a message asks for protection. Empty if the rule is of another kind. */
+export function requestConditions(
+  rule: Rule,
+  { commandsMayUnprotect }: Pick<RuleSet, 'commandsMayUnprotect'>,
+): SingleCondition[] {
+  if (!deliversToRecipient(rule)) return [];
+  const encrypt = recipientAction(rule, 'encrypt');
+  if (encrypt && encrypt.otherwise !== 'clear') return findRequests(rule.when);
+  // A rule that does not encrypt is usually an exemption, which commands cannot give unless the rule set allows it.
+  return findRequests(rule.when).filter((condition) =>
+    'command' in condition ? !commandsMayUnprotect : encrypt !== undefined,
+  );
+}
+
+/** Whether the rule can match only a message that asks for protection. */
+export function appliesOnlyOnRequest(rule: Rule, ruleSet: RuleSet): boolean {
+  const requests: readonly Condition[] = requestConditions(rule, ruleSet);
+  const needsRequest = (condition: Condition): boolean => {
+    if ('all' in condition) return condition.all.some(needsRequest);
+    if ('any' in condition) return condition.any.every(needsRequest);
+    return requests.includes(condition);
+  };
+  return needsRequest(rule.when);
+}

@@ -1,0 +1,28 @@
+/** Finds the actions of a rule. Pure. */
+import { type Action, isRedirected, type Pass, TERMINAL_ACTIONS } from '../actions.ts';
+import type { Rule } from './rule.ts';
+
+export type ActionNamed<Name extends Action['do']> = Extract<Action, { do: Name }>;
+
+export const actionsNamed = <Name extends Action['do']>(
+  passes: readonly Pass[],
+  name: Name,
+): ActionNamed<Name>[] =>
+  passes.flatMap(({ actions }) =>
+    actions.filter((action): action is ActionNamed<Name> => action.do === name),
+  );
+
+export const endsMessage = ({ actions }: Pass): boolean =>
+  actions.some((action) => TERMINAL_ACTIONS.includes(action.do));
+
+/** Whether the pass makes a copy for the envelope recipient. */
+export const isRecipientPass = (pass: Pass): boolean =>
+  pass.deliverTo === undefined && !isRedirected(pass) && !endsMessage(pass);
+
+export const deliversToRecipient = ({ passes }: Rule): boolean => passes.some(isRecipientPass);
+
+/** The action that applies to the envelope recipient's copy. */
+export const recipientAction = <Name extends Action['do']>(
+  { passes }: Rule,
+  name: Name,
+): ActionNamed<Name> | undefined => actionsNamed(passes.filter(isRecipientPass), name)[0];

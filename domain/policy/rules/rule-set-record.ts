@@ -1,0 +1,207 @@
+/**
+ * The life cycle of a rule set (a "rule book" in stored names). A draft is saved as a whole and published as a whole, with a
+ * reason, either immediately or at a scheduled time. A scheduled draft cannot be changed, so what takes effect is exactly what
+ * was reviewed and approved.
+ *
+ * The stream `policy/rule-book` applies to every organisation that has no rule set of its own in
+ * `policy/rule-book/<organisation>`. The decider validates the rule set again, so that not even a bug in a caller can
+ * publish an invalid one.
+ */
+
+import { normalizeCommand } from '#domain/formats/mime/subject.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { type Action, getSignInMethods } from '../actions.ts';
+import { SMS_WORD, typoTarget } from '../commands/subject-commands.ts';
+import { CONDITION_KINDS, conditionSchemaVersion } from '../conditions/condition.ts';
+import type { Rule } from './rule.ts';
+import { parseRuleSet, type RuleSet } from './rule-set.ts';
+
+export const RULE_SET_STREAM = 'policy/rule-book';
+
+/** Null selects the shared rule set. */
+export const ruleSetStream = (organisation: string | null): string =>
+  organisation === null ? RULE_SET_STREAM : `${RULE_SET_STREAM}/${organisation}`;
+
+/**
+ * The schema version that added all keys except `SCHEMA_1_KEYS`, commands with several words, `SCHEMA_2_ACTIONS`
+ * and several action options.
+ */
+const WITH_EXTENSIONS = 2;
+/** The schema version that added webmail. */
+const WITH_WEBMAIL = 3;
+/**
+ * The schema version that added the command forms `[secure]`, `#secure` and `~secure`. An older gateway would ignore them and send
+ * the message unencrypted.
+ */
+const WITH_COMMAND_FORMS = 4;
+/** The schema version that added `disabled`. An older gateway would apply a disabled rule. */
+const WITH_DISABLED_RULES = 5;
+/** The schema version that added `signIn`, `expiresAfterDays` and the word `sms=`. An older gateway would let a password open every message. */
+const WITH_SIGN_IN = 6;
+/** The schema version that added conditions on content, monitor mode, the `scan` and `route` actions and the `tls` method. */
+const WITH_CONTENT_POLICY = 7;
+/** The schema version that added `stripAutomaticMessages` and `onlyIfTrusted`. */
+const WITH_AUTOMATIC_MESSAGES = 8;
+const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
+  'attachKeys',
+  'forward',
+  'makeKeys',
+  'acknowledge',
+  'alert',
+] satisfies Action['do'][]);
+/** The newest rule set schema version that this program supports. */
+export const RULE_SET_SCHEMA = Math.max(
+  WITH_AUTOMATIC_MESSAGES,
+  ...Object.values(CONDITION_KINDS).map(({ since }) => since),
+);
+
+export type RuleSetCommand = Timed<
+  | { type: 'SaveRuleBookDraft'; book: RuleSet }
+  | { type: 'DiscardRuleBookDraft' }
+  /** `seen` is the save time of the draft that the caller reviewed. */
+  | { type: 'PublishRuleBookDraft'; seen?: Instant | undefined }
+  /** A null `from` cancels the schedule. */
+  | { type: 'ScheduleRuleBookDraft'; seen?: Instant | undefined; from: Instant | null }
+  | { type: 'PublishRuleBookWhenDue' }
+  /** Republishes the previous rule set. Any draft is kept. */
+  | { type: 'UndoRuleBook' }
+>;
+
+export type RuleSetEvent = Timed<
+  | { type: 'RuleBookDraftSaved'; book: RuleSet }
+  | { type: 'RuleBookDraftDiscarded' }
+  | { type: 'RuleBookDraftScheduled'; from: Instant | null }
+  | { type: 'RuleBookPublished'; book: RuleSet }
+>;
+
+export type RuleSetRefusal =
+  'malformed' | 'no-draft' | 'draft-changed' | 'draft-is-scheduled' | 'time-is-past' | 'nothing-before';
+
+export interface RuleSetRecord {
+  readonly published: { readonly book: RuleSet; readonly at: Instant } | null;
+  readonly draft: { readonly book: RuleSet; readonly at: Instant; readonly from?: Instant | null } | null;
+  /** The previously published rule set, if any. */
+  readonly before?: RuleSet | undefined;
+}
+
+/** The rule set keys of schema version 1. */
+const SCHEMA_1_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
+
+export const ruleSetSchemaVersion = (ruleSet: RuleSet): number =>
+  Math.max(
+    ruleSet.rules.some(({ disabled }) => disabled !== undefined) ? WITH_DISABLED_RULES : 1,
+    ruleSet.contentNotices !== undefined || ruleSet.rules.some(({ monitor }) => monitor !== undefined)
+      ? WITH_CONTENT_POLICY
+      : 1,
+    (ruleSet.conversationExceptions ?? ruleSet.conversationOverride)
+      ? CONDITION_KINDS.protectedConversation.since
+      : 1,
+    vocabularySchemaVersion(ruleSet),
+  );
+
+/** The lowest schema version that has all the commands, conditions and actions that the rule set uses. */
+export function vocabularySchemaVersion(ruleSet: RuleSet): number {
+  const words = Object.values(ruleSet.commands).flat().map(normalizeCommand);
+  const hasForms = words.some((word) => /^(?:\[.+\]|#.+)$/.test(word) || typoTarget(word) !== null);
+  const isSchema1 =
+    Object.entries(ruleSet).every(([key, value]) => value === undefined || SCHEMA_1_KEYS.has(key)) &&
+    !Object.values(ruleSet.commands).some(Array.isArray);
+  return ruleSet.rules.reduce(
+    (schema, rule) => Math.max(schema, ruleSchemaVersion(rule)),
+    Math.max(
+      isSchema1 ? 1 : WITH_EXTENSIONS,
+      hasForms ? WITH_COMMAND_FORMS : 1,
+      words.includes(SMS_WORD) ? WITH_SIGN_IN : 1,
+      ruleSet.stripAutomaticMessages === undefined ? 1 : WITH_AUTOMATIC_MESSAGES,
+    ),
+  );
+}
+
+function ruleSchemaVersion({ when, passes }: Rule): number {
+  const actions = passes.flatMap((pass) => pass.actions);
+  const usesExtensions = actions.some(
+    (action) =>
+      SCHEMA_2_ACTIONS.has(action.do) ||
+      (action.do === 'encrypt' && action.to !== undefined) ||
+      (action.do === 'verify' && (action.tagSubject === 'problems' || action.inBody !== undefined)) ||
+      (action.do === 'sign' && (action.timeStamp !== undefined || action.as !== undefined)),
+  );
+  const hasWebmail = actions.some(
+    (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
+  );
+  const hasSignIn = actions.some((action) => getSignInMethods(action) || 'expiresAfterDays' in action);
+  return Math.max(
+    conditionSchemaVersion(when),
+    actions.some((action) => action.do === 'scan') ? WITH_CONTENT_POLICY : 1,
+    usesExtensions ? WITH_EXTENSIONS : 1,
+    actions.some((action) => action.do === 'route') ? WITH_CONTENT_POLICY : 1,
+    hasWebmail ? WITH_WEBMAIL : 1,
+    actions.some((action) => action.do === 'encrypt' && action.methods.includes('tls'))
+      ? WITH_CONTENT_POLICY
+      : 1,
+    hasSignIn ? WITH_SIGN_IN : 1,
+    actions.some((action) => 'onlyIfTrusted' in action) ? WITH_AUTOMATIC_MESSAGES : 1,
+  );
+}
+
+export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
+  zero: { published: null, draft: null },
+  schemas: {
+    RuleBookDraftSaved: RULE_SET_SCHEMA,
+    RuleBookDraftDiscarded: 1,
+    RuleBookDraftScheduled: 1,
+    RuleBookPublished: RULE_SET_SCHEMA,
+  },
+  // A rule set that uses no new features can be published during a rolling upgrade.
+  schemaOf: (event) => ('book' in event ? ruleSetSchemaVersion(event.book) : 1),
+
+  decide(command, record) {
+    const { draft } = record;
+    const { at } = command;
+    const from = draft?.from ?? null;
+    if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
+    switch (command.type) {
+      case 'SaveRuleBookDraft': {
+        if (from !== null) return refuse('draft-is-scheduled');
+        const parsed = parseRuleSet(command.book);
+        if ('problems' in parsed) return refuse('malformed');
+        return accept({ type: 'RuleBookDraftSaved', book: parsed.book, at: command.at });
+      }
+      case 'DiscardRuleBookDraft':
+        return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
+      case 'PublishRuleBookDraft':
+        if (record.draft === null) return refuse('no-draft');
+        return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
+      case 'ScheduleRuleBookDraft':
+        if (draft === null) return refuse('no-draft');
+        if (command.from === from) return accept();
+        if (command.from !== null && command.from <= at) return refuse('time-is-past');
+        return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
+      case 'PublishRuleBookWhenDue':
+        return draft && from !== null && from <= at
+          ? accept({ type: 'RuleBookPublished', book: draft.book, at })
+          : accept();
+      case 'UndoRuleBook': {
+        if (!record.before) return refuse('nothing-before');
+        if (from !== null) return refuse('draft-is-scheduled');
+        const draftEvents: RuleSetEvent[] = draft
+          ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }]
+          : [];
+        return accept({ type: 'RuleBookPublished', book: record.before, at }, ...draftEvents);
+      }
+    }
+  },
+
+  evolve(record, event) {
+    switch (event.type) {
+      case 'RuleBookDraftSaved':
+        return { ...record, draft: { book: event.book, at: event.at } };
+      case 'RuleBookDraftDiscarded':
+        return { ...record, draft: null };
+      case 'RuleBookDraftScheduled':
+        return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
+      case 'RuleBookPublished':
+        return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
+    }
+  },
+};

@@ -1,0 +1,188 @@
+/**
+ * Chooses the encryption method and keys for one recipient: the known keys of an external recipient, or the keys held
+ * by an internal user's mail client. Pure.
+ */
+
+import type { Action, Pass } from '../actions.ts';
+import {
+  isSignMethod,
+  type MailFacts,
+  type Method,
+  type RecipientFacts,
+  type SmsObstacle,
+  type VerifiedTlsLevel,
+} from '../facts.ts';
+import { methodName, type Reason, reason } from '../reasons.ts';
+import type { SignInMethod } from '../sign-in-methods.ts';
+import { chooseSignIn, smsCause } from './sign-in.ts';
+import { chooseTls } from './verified-tls.ts';
+
+type EncryptAction = Extract<Action, { do: 'encrypt' }>;
+
+/**
+ * The quarantine reason for a message that needs a key held by the recipient's mail client; a key held by the gateway
+ * does not release it.
+ */
+export const CLIENT_KEY_MISSING = 'client-key-missing';
+
+/** Why a message that only an SMS code would open is bounced or quarantined. */
+export const SMS_FAILURES = {
+  'no-provider': 'sms-unavailable',
+  'country-not-allowed': 'sms-unavailable',
+  'no-number': 'phone-number-missing',
+} as const;
+
+export type EncryptionChoice =
+  | {
+      readonly method: Method | null;
+      /** See `Protection`. */
+      readonly preferred?: readonly Method[];
+      readonly tlsLevel?: VerifiedTlsLevel;
+      readonly toClient?: boolean;
+      readonly signIn?: readonly SignInMethod[];
+    }
+  | {
+      readonly impossible: 'back-to-sender' | 'hold';
+      readonly waitsFor: readonly Method[];
+      readonly toClient: boolean;
+      /** Set if webmail failed only for lack of a sign-in method. */
+      readonly obstacle?: SmsObstacle;
+    };
+
+export function chooseEncryption(
+  pass: Pass,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  reasons: Reason[],
+): EncryptionChoice {
+  const { actions } = pass;
+  const action = actions.find((candidate) => candidate.do === 'encrypt');
+  if (!action) return { method: null };
+  const isInbound = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
+  const decrypts = actions.some((candidate) => candidate.do === 'decrypt');
+  const isAlreadyEncrypted =
+    isInbound || mail.zone === 'inside' ? arrivesEncrypted(mail, recipient, decrypts) : mail.isEncrypted;
+  if (isAlreadyEncrypted) {
+    reasons.push(reason('step.alreadyEncrypted'));
+    return { method: null };
+  }
+  // A key held by the gateway may have been exported to the client, so it is also acceptable unless the rule says `to:
+  // client`.
+  const toClient = isInbound && (action.to === 'client' || hasClientKey(action, recipient));
+  return toClient
+    ? encryptToClient(pass, action, recipient, reasons)
+    : chooseMethod(pass, action, recipient, false, reasons);
+}
+
+const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): boolean =>
+  methods.some((method) => isSignMethod(method) && client?.possible[method]);
+
+/**
+ * Whether the message is still encrypted on delivery. `closed` says whether it is encrypted before (`asItCame`) and after
+ * (`opened`) decryption. What the gateway could not decrypt is encrypted to the recipient's own key, or is unreadable anyway.
+ */
+function arrivesEncrypted(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
+  // From inside, only a message that its recipient resent is decrypted.
+  if (mail.zone === 'inside') return mail.isEncrypted && !(decrypts && closed?.asItCame && !closed.opened);
+  // A dry run decrypts nothing, so assume that the rule's decryption succeeds.
+  if (!closed) return mail.isEncrypted && !decrypts;
+  return decrypts ? closed.opened : closed.asItCame;
+}
+
+const NO_CLIENT_KEY = reason('cause.noClientKey');
+
+function encryptToClient(
+  pass: Pass,
+  action: EncryptAction,
+  recipient: RecipientFacts,
+  reasons: Reason[],
+): EncryptionChoice {
+  const { client, possible, impossibleBecause } = recipient;
+  const clientKeys = client ?? {
+    possible: { smime: false, openpgp: false },
+    impossibleBecause: { smime: NO_CLIENT_KEY, openpgp: NO_CLIENT_KEY },
+  };
+  const clientFacts: RecipientFacts = {
+    ...recipient,
+    possible: { ...possible, ...clientKeys.possible },
+    impossibleBecause: { ...impossibleBecause, ...clientKeys.impossibleBecause },
+  };
+  reasons.push(reason('step.toClient'));
+  return chooseMethod(pass, action, clientFacts, true, reasons);
+}
+
+const encryptedWith = (method: Method): Reason =>
+  isSignMethod(method)
+    ? reason('step.encrypted', { method: methodName(method) })
+    : reason(method === 'pdf' ? 'step.encryptedPdf' : 'step.webmail');
+
+/** Nothing watches for TLS to become possible. */
+const awaitableMethods = (methods: readonly Method[]): Method[] =>
+  methods.filter((method) => method !== 'tls');
+
+function chooseMethod(
+  pass: Pass,
+  { methods, otherwise, signIn }: EncryptAction,
+  recipient: RecipientFacts,
+  toClient: boolean,
+  reasons: Reason[],
+): EncryptionChoice {
+  const { exactProfile } = recipient;
+  const comesBack = recipient.comesBack === true && !exactProfile;
+  let obstacle: SmsObstacle | undefined;
+  for (const [i, method] of methods.entries()) {
+    // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
+    if (comesBack && !isSignMethod(method) && methods.length > 1) continue;
+    if (method === 'tls') {
+      const tls = chooseTls(pass, recipient);
+      if ('level' in tls) {
+        reasons.push(reason(`step.tls.${tls.level}`));
+        return { method, tlsLevel: tls.level };
+      }
+      reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause: tls.cause }));
+      continue;
+    }
+    if (recipient.possible[method] && (method === 'smime' || !exactProfile)) {
+      const steps = [encryptedWith(method)];
+      const choice = isSignMethod(method) ? {} : chooseSignIn(signIn, recipient, steps);
+      // A PDF always opens with its own password.
+      if (!('obstacle' in choice) || method === 'pdf') {
+        reasons.push(...steps);
+        if (isSignMethod(method)) return { method, toClient };
+        if ('obstacle' in choice) reasons.push(reason('step.noSms', { cause: smsCause(choice.obstacle) }));
+        // A message that is waiting for a password can proceed with a key that arrives in the meantime.
+        const preferred = awaitableMethods(methods.slice(0, i)).filter(
+          (candidate) => candidate !== 'webmail' || !obstacle,
+        );
+        return { method, ...(preferred.length > 0 && { preferred }), ...('signIn' in choice && choice) };
+      }
+      obstacle = choice.obstacle;
+      reasons.push(
+        reason('step.methodUnavailable', { method: methodName(method), cause: smsCause(obstacle) }),
+      );
+      // An unknown fact never removes protection.
+      if (obstacle === 'directory-pending') return { impossible: 'hold', waitsFor: [], toClient, obstacle };
+      continue;
+    }
+    const cause =
+      recipient.impossibleBecause[method] ||
+      reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' });
+    reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause }));
+  }
+  if (comesBack && methods.some(isSignMethod)) {
+    reasons.push(reason('step.otherOrganisation'));
+    return { method: null };
+  }
+  reasons.push(reason(`step.noEncryption.${otherwise}`));
+  if (otherwise === 'clear' && exactProfile) {
+    reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
+    return { impossible: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
+  }
+  if (otherwise === 'clear') return { method: null };
+  return {
+    impossible: otherwise,
+    waitsFor: awaitableMethods(methods),
+    toClient,
+    ...(obstacle && { obstacle }),
+  };
+}

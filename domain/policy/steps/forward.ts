@@ -1,0 +1,70 @@
+/**
+ * Adapts a pass (the actions of a rule that produce one copy) to each address that it forwards the message to. Pure.
+ *
+ * An internal address receives the message in the form it has behind the gateway. An external address receives it
+ * protected as the pass specifies, with that address's own keys. Content that the gateway decrypted is never forwarded
+ * to it unencrypted.
+ */
+
+import type { Action, Pass } from '../actions.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { reason } from '../reasons.ts';
+import { canonicalAddresses } from './referenced-addresses.ts';
+
+export interface Forwarding {
+  readonly address: string;
+  readonly pass: Pass;
+  readonly mail: MailFacts;
+  readonly recipient: RecipientFacts;
+}
+
+const UNKNOWN = reason('cause.unknownAddress');
+const NO_PASSWORD = reason('cause.forwardedNoPassword');
+const NO_TLS = { level: null, cause: reason('cause.tls.redirected') };
+
+/** A forwarding target has no webmail mailbox for linked attachments. */
+const appliesToTargets = ({ do: name }: Action): boolean => name !== 'linkFiles';
+const isNotProtectionAction = ({ do: name }: Action): boolean => name !== 'sign' && name !== 'encrypt';
+
+/**
+ * `organisation` is the one whose rules apply. An address of another organisation on this gateway counts as external,
+ * even for incoming mail.
+ */
+export function planForwardings(
+  pass: Pass,
+  mail: MailFacts,
+  { organisation, isPartlyEncrypted }: Pick<RecipientFacts, 'organisation' | 'isPartlyEncrypted'>,
+  others: ReadonlyMap<string, RecipientFacts>,
+): Forwarding[] {
+  const action = pass.actions.find((candidate) => candidate.do === 'forward');
+  // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
+  const toClient =
+    mail.zone === 'outside' ||
+    pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
+  return canonicalAddresses(action?.to ?? []).map((address) => {
+    const known = others.get(address);
+    const recipient: RecipientFacts = {
+      address,
+      enrolled: false,
+      ...known,
+      isOurs: known?.isOurs === true && known.organisation === organisation,
+      possible: { smime: false, openpgp: false, ...known?.possible, pdf: false, webmail: false },
+      impossibleBecause: {
+        ...{ smime: UNKNOWN, openpgp: UNKNOWN, ...known?.impossibleBecause },
+        ...{ pdf: NO_PASSWORD, webmail: NO_PASSWORD },
+      },
+      hasPdfPassword: false,
+      tls: NO_TLS,
+    };
+    const { deliverTo: _, ...rest } = pass;
+    const applicable = pass.actions.filter(appliesToTargets);
+    const actions = recipient.isOurs && !toClient ? applicable.filter(isNotProtectionAction) : applicable;
+    const decrypts = pass.actions.some((candidate) => candidate.do === 'decrypt');
+    return {
+      address,
+      pass: { ...rest, actions },
+      mail: decrypts || isPartlyEncrypted ? { ...mail, isEncrypted: false } : mail,
+      recipient,
+    };
+  });
+}

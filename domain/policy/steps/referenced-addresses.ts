@@ -1,0 +1,47 @@
+/** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { candidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
+import { type CompiledRuleSet, chooseRule } from '../rules/compile.ts';
+import { isEnabled } from '../rules/rule.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+
+/** The distinct addresses in canonical form, as used for looking up facts and for sending. */
+export function canonicalAddresses(addresses: readonly string[]): string[] {
+  const canonical = addresses.map((text) => {
+    const parsed = parseMailbox(text);
+    return parsed.ok ? parsed.address.text : text;
+  });
+  return [...new Set(canonical)];
+}
+
+/** The addresses named by the rule for this recipient, or by every candidate rule if some facts are unknown. */
+export function referencedAddresses(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+  actionNames: readonly ('forward' | 'alert')[] = ['forward', 'alert'],
+): string[] {
+  const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
+    ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
+    : candidateRules(ruleSet, mail, recipient, overriddenRules).rules;
+  const actions = rules.flatMap((compiled) => compiled?.rule.passes.flatMap((pass) => pass.actions) ?? []);
+  return canonicalAddresses(
+    actions.flatMap((action) =>
+      (action.do === 'forward' || action.do === 'alert') && actionNames.includes(action.do) ? action.to : [],
+    ),
+  );
+}
+
+/** The distinct addresses to which a rule set sends copies, forwarded messages or alerts, as written there. */
+export function copyRecipients(ruleSet: RuleSet): string[] {
+  const recipients = ruleSet.rules
+    .filter(isEnabled)
+    .flatMap(({ passes }) => passes)
+    .flatMap(({ deliverTo, actions }) => [
+      ...(deliverTo === undefined ? [] : [deliverTo]),
+      ...actions.flatMap((action) => (action.do === 'forward' || action.do === 'alert' ? action.to : [])),
+    ]);
+  return [...new Set(recipients)];
+}

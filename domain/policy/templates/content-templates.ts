@@ -1,0 +1,151 @@
+/** Ready-made content rules for health, finance and legal mail, which can be added to any rule set. Pure. */
+import type { Action } from '../actions.ts';
+import { encryptsBounces, protectionLosses } from '../analysis/weakened-rules.ts';
+import { referencedCommands } from '../conditions/condition.ts';
+import { partialMatch } from '../conditions/partial-match.ts';
+import type { Detector } from '../content/content-query.ts';
+import { isProtective } from '../rules/protection-downgrades.ts';
+import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
+import { isEnforced, type Rule } from '../rules/rule.ts';
+import { actionsNamed, recipientAction } from '../rules/rule-actions.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+import {
+  FINANCE_DOCUMENTS,
+  FINANCE_TERMS,
+  HEALTH_DOCUMENTS,
+  HEALTH_TERMS,
+  LEGAL_DOCUMENTS,
+  LEGAL_TERMS,
+} from './content-template-terms.ts';
+
+export const CONTENT_TEMPLATES = ['health', 'finance', 'legal'] as const;
+export type ContentTemplate = (typeof CONTENT_TEMPLATES)[number];
+
+interface Indicators {
+  readonly words: readonly string[];
+  readonly detectors: readonly Detector[];
+  readonly atLeast: number;
+}
+
+const TEMPLATES: Readonly<
+  Record<ContentTemplate, { name: string; documents: Indicators; terms: Indicators }>
+> = {
+  health: {
+    name: 'Health data',
+    documents: {
+      words: HEALTH_DOCUMENTS,
+      detectors: ['us-ssn', 'uk-nhs', 'de-kvnr', 'nl-bsn', 'ch-ahv'],
+      atLeast: 1,
+    },
+    terms: { words: HEALTH_TERMS, detectors: [], atLeast: 3 },
+  },
+  finance: {
+    name: 'Financial data',
+    documents: {
+      words: FINANCE_DOCUMENTS,
+      detectors: ['payment-card', 'us-ssn', 'uk-nino', 'de-svnr', 'nl-bsn', 'ch-ahv'],
+      atLeast: 1,
+    },
+    // Many signatures and invoices give up to three of the sender's own IBANs.
+    terms: { words: FINANCE_TERMS, detectors: ['iban'], atLeast: 4 },
+  },
+  legal: {
+    name: 'Legal matters',
+    documents: { words: LEGAL_DOCUMENTS, detectors: [], atLeast: 1 },
+    terms: { words: LEGAL_TERMS, detectors: [], atLeast: 3 },
+  },
+};
+
+interface TemplateOptions {
+  readonly name?: string | undefined;
+  /** Whether unreadable content, such as a photo or a scanned letter, is encrypted too. Default: true. */
+  readonly encryptUnreadable?: boolean | undefined;
+  /** Default: true. */
+  readonly monitor?: boolean;
+  /** How the rule signs and encrypts. Default: like the rule for `[secure]`, or else with a key or as a PDF. */
+  readonly actions?: readonly Action[];
+}
+
+/**
+ * Adds the template's rule and its two word lists. Lists that exist are kept as they are. Returns null if a rule of that
+ * name exists.
+ */
+export function withContentTemplate(
+  ruleSet: RuleSet,
+  template: ContentTemplate,
+  options: TemplateOptions = {},
+): RuleSet | null {
+  const { name = TEMPLATES[template].name, encryptUnreadable = true, monitor = true } = options;
+  const { rules, ...rest } = ruleSet;
+  if (rules.some((rule) => rule.name === name)) return null;
+  const lists = { ...ruleSet.lists };
+  const any = (['documents', 'terms'] as const).map((kind): Rule['when'] => {
+    const { words, detectors, atLeast } = TEMPLATES[template][kind];
+    lists[`${template}-${kind}`] ??= [...words];
+    return {
+      content: {
+        words: [`list:${template}-${kind}`],
+        ...(detectors.length > 0 && { detectors: [...detectors] }),
+        ...(atLeast > 1 && { atLeast }),
+        unreadable: encryptUnreadable ? 'match' : 'no-match',
+      },
+    };
+  });
+  const outgoing = rulesForOutgoing(rules);
+  // The rule takes over mail from those below it, which must still be scanned for viruses.
+  const scan = outgoing
+    .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
+    .findLast((action) => action.do === 'scan');
+  // The subject may be where the data is.
+  const actions = (options.actions ?? defaultActions(outgoing)).map(
+    (action): Action => (action.do === 'encrypt' ? { ...action, headers: 'hidden' } : action),
+  );
+  const rule: Rule = {
+    name,
+    ...(monitor && { monitor }),
+    when: { all: [{ direction: 'outgoing' }, { any }] },
+    passes: [{ actions: structuredClone([...(scan ? [scan] : []), ...actions]) }],
+  };
+  const isWeaker = (other: Rule): boolean =>
+    !encryptsBounces(other) &&
+    !appliesOnlyOnRequest(other, ruleSet) &&
+    other.passes.length === 1 &&
+    protectionLosses(other, rule).length > 0 &&
+    protectionLosses(rule, other).length === 0;
+  const next =
+    outgoing.find((other) => !isProtective(other) || isWeaker(other)) ?? outgoing.find(matchesAllOutgoing);
+  return { ...rest, lists, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
+}
+
+/** Verified TLS cannot hide the subject from the recipient's provider, so a rule that allows it is not copied. */
+function defaultActions(outgoing: readonly Rule[]): Action[] {
+  const signs = actionsNamed(
+    outgoing.flatMap(({ passes }) => passes),
+    'sign',
+  );
+  const onlyIfTrusted = signs.some((sign) => sign.onlyIfTrusted);
+  const keyword = outgoing
+    .filter(({ when }) => referencedCommands(when).includes('secure'))
+    .flatMap((rule) => recipientAction(rule, 'encrypt') ?? [])
+    .findLast(({ otherwise, methods }) => otherwise !== 'clear' && !methods.includes('tls'));
+  return [
+    { do: 'sign', form: 'clear', ...(onlyIfTrusted && { onlyIfTrusted }) },
+    keyword ?? {
+      do: 'encrypt',
+      methods: ['smime', 'openpgp', 'pdf'],
+      otherwise: 'back-to-sender',
+      headers: 'hidden',
+    },
+  ];
+}
+
+export const matchesAllOutgoing = ({ when }: Rule): boolean =>
+  partialMatch(when, { direction: 'outgoing' }) === 'always';
+
+/** The rules that can decide an outgoing message. */
+export function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
+  const possible = rules.filter(
+    (rule) => isEnforced(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
+  );
+  return possible.slice(0, possible.findIndex(matchesAllOutgoing) + 1 || undefined);
+}

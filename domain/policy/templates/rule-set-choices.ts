@@ -1,0 +1,155 @@
+/** Builds a rule set from an administrator's choices: when and how to encrypt, and how to treat other mail. Pure. */
+
+import { z } from 'zod';
+import type { Action } from '../actions.ts';
+import { SECURE_WORDS } from '../commands/foreign-keywords.ts';
+import { SMS_WORD } from '../commands/subject-commands.ts';
+import type { Rule } from '../rules/rule.ts';
+import type { ActionNamed } from '../rules/rule-actions.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+import { EMAIL_EXPECTED } from '../schema-problems.ts';
+import { CONTENT_TEMPLATES, withContentTemplate } from './content-templates.ts';
+import { DEFAULT_RULE_SET } from './default-rule-set.ts';
+
+/** The webmail choices differ in how the recipient signs in: with a code by email or by SMS, or with a password. */
+export const WITHOUT_KEY_CHOICES = [
+  'webmail-email',
+  'webmail-sms',
+  'webmail-password',
+  'pdf',
+  'bounce',
+] as const;
+export const OTHER_MAIL_CHOICES = ['unchanged', 'encrypt-if-possible'] as const;
+
+const SENDERS_MAX = 1000;
+const ARCHIVES_MAX = 20;
+
+const senderPattern = z.string().trim().min(1).max(320);
+/** A pattern could exempt a whole domain from encryption. It must also fit into a rule's name. */
+const archiveAddress = z
+  .string()
+  .trim()
+  .max(160)
+  .regex(/^[^\s@<>"*?/,;:]+@[^\s@<>"*?/,;:]+$/, EMAIL_EXPECTED);
+
+export const ruleChoicesSchema = z.strictObject({
+  /** Encrypts all outgoing mail, so that `senders` and `otherMail` have no effect. */
+  always: z.boolean().default(false),
+  /** Encrypts if the subject contains `[secure]` or `{secure}`. */
+  keyword: z.boolean().default(true),
+  content: z.array(z.enum(CONTENT_TEMPLATES)).max(CONTENT_TEMPLATES.length).default([]),
+  /** Whether the content rules also encrypt what they cannot read, which includes every photo and scan. */
+  encryptUnreadable: z.boolean().default(true),
+  /** Address patterns of the senders whose mail is always encrypted. */
+  senders: z.array(senderPattern).max(SENDERS_MAX).default([]),
+  /** What a recipient without an S/MIME certificate or OpenPGP key gets. */
+  withoutKey: z.enum(WITHOUT_KEY_CHOICES).default('webmail-email'),
+  /** What happens to outgoing mail that need not be encrypted. */
+  otherMail: z.enum(OTHER_MAIL_CHOICES).default('unchanged'),
+  /** The addresses of external archives that receive the mail server's journal reports. */
+  journalArchives: z.array(archiveAddress).max(ARCHIVES_MAX).default([]),
+  /** Sends journal reports even without verified TLS, for an archive in your own network. By default they are quarantined. */
+  journalWithoutTls: z.boolean().optional(),
+});
+
+export type RuleChoices = z.infer<typeof ruleChoicesSchema>;
+
+type Encrypt = ActionNamed<'encrypt'>;
+
+/** The names of the sender list and of its rule. */
+interface SenderNames {
+  readonly list: string;
+  readonly rule: string;
+}
+
+const LISTED_SENDERS: SenderNames = { list: 'always-encrypted', rule: 'Listed senders, always encrypted' };
+
+const OUTGOING = { direction: 'outgoing' } as const;
+const SIGN: Action = { do: 'sign', form: 'clear', onlyIfTrusted: true };
+const IF_POSSIBLE: Action = {
+  do: 'encrypt',
+  methods: ['smime', 'openpgp'],
+  otherwise: 'clear',
+  headers: 'copied',
+};
+
+const METHODS: Readonly<
+  Record<RuleChoices['withoutKey'], Pick<Encrypt, 'methods' | 'signIn' | 'otherwise'>>
+> = {
+  // Any recipient can get this. If it is impossible, the cause is one for an administrator, such as a message without an
+  // internal author, whose bounce would go outside.
+  'webmail-email': { methods: ['smime', 'openpgp', 'webmail'], signIn: ['email'], otherwise: 'hold' },
+  'webmail-sms': { methods: ['smime', 'openpgp', 'webmail'], signIn: ['sms'], otherwise: 'back-to-sender' },
+  'webmail-password': { methods: ['smime', 'openpgp', 'webmail'], otherwise: 'back-to-sender' },
+  pdf: { methods: ['smime', 'openpgp', 'pdf'], otherwise: 'back-to-sender' },
+  bounce: { methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' },
+};
+
+function outgoingRule(name: string, condition: Rule['when'] | null, actions: Action[]): Rule {
+  return { name, when: condition ? { all: [OUTGOING, condition] } : OUTGOING, passes: [{ actions }] };
+}
+
+export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderNames = LISTED_SENDERS): RuleSet {
+  const { always, keyword, senders, withoutKey } = choices;
+  const encrypt: Action[] = [SIGN, { do: 'encrypt', ...METHODS[withoutKey], headers: 'copied' }];
+  const hasSenders = senders.length > 0 && !always;
+  const outgoing: Rule[] = [];
+  if (keyword)
+    outgoing.push(
+      outgoingRule('Bounce a mistyped [secure]', { command: 'mistyped' }, [{ do: 'backToSender' }]),
+    );
+  if (hasSenders)
+    outgoing.push(outgoingRule(senderNames.rule, { sender: `list:${senderNames.list}` }, encrypt));
+  if (keyword && !always)
+    outgoing.push(outgoingRule('Marked with [secure] or {secure}', { command: 'secure' }, encrypt));
+  outgoing.push(outgoingRule('Protected conversation', { protectedConversation: true }, encrypt));
+  if (always) outgoing.push(outgoingRule('Outgoing, always encrypted', null, encrypt));
+  else outgoing.push(...otherMailRules(choices));
+
+  let ruleSet: RuleSet = {
+    version: 1,
+    ...(hasSenders && { lists: { [senderNames.list]: senders } }),
+    commands: keyword ? keywordCommands(choices) : {},
+    stripAutomaticMessages: true,
+    rules: [
+      ...journalRules(choices),
+      ...DEFAULT_RULE_SET.rules.flatMap((rule) => (rule.name === 'Outgoing' ? outgoing : [rule])),
+    ],
+  };
+  const options = { actions: encrypt, monitor: false, encryptUnreadable: choices.encryptUnreadable };
+  for (const template of choices.content)
+    ruleSet = withContentTemplate(ruleSet, template, options) ?? ruleSet;
+  // Rules must not share objects, which YAML would print as aliases.
+  return JSON.parse(JSON.stringify(ruleSet));
+}
+
+function keywordCommands({ withoutKey }: RuleChoices): RuleSet['commands'] {
+  const secure = [...SECURE_WORDS, ...SECURE_WORDS.map((word) => `[${word}]`)];
+  // A sender who gives a mobile number expects the message to be encrypted.
+  if (withoutKey === 'webmail-sms') secure.push(SMS_WORD, '[sms:]');
+  return { secure, mistyped: '~secure' };
+}
+
+function otherMailRules({ otherMail }: RuleChoices): Rule[] {
+  if (otherMail === 'unchanged') return [outgoingRule('Other outgoing mail', null, [{ do: 'nothing' }])];
+  return [
+    outgoingRule('Outgoing, encrypted where possible', { senderIsOurs: true }, [SIGN, IF_POSSIBLE]),
+    // For example, mail that a mailbox forwards. The gateway cannot sign it, and it must not bounce for that reason.
+    outgoingRule('Outgoing from other senders', null, [IF_POSSIBLE]),
+  ];
+}
+
+/**
+ * The recipient decides, because anyone can write the header field of a journal report. `deliverTo` makes the message an
+ * archive copy, which is not encrypted for belonging to a protected conversation.
+ */
+function journalRules({ journalArchives, journalWithoutTls }: RuleChoices): Rule[] {
+  const action: Action = journalWithoutTls
+    ? { do: 'nothing' }
+    : { do: 'encrypt', methods: ['tls'], otherwise: 'hold', headers: 'copied' };
+  return [...new Set(journalArchives)].map((address) => ({
+    name: `Journal reports to ${address}`,
+    when: { all: [OUTGOING, { recipient: address }] },
+    passes: [{ deliverTo: address, actions: [action] }],
+  }));
+}

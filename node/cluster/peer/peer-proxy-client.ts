@@ -1,0 +1,68 @@
+/**
+ * Lets `web` query other gateways through the local `peer` process.
+ *
+ * Calls never reject. They return null if the other gateway or `peer` does not respond within the timeout plus a margin.
+ */
+
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
+import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
+import type { ForwardingPort } from '#node/pki/keys/forwarding-port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import type { Method, Request } from '#node/platform/ipc/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import type { Probe } from './probes.ts';
+
+/** Timeout for trace queries. A page must not wait long for a gateway that is down. */
+export const PEER_QUERY_TIMEOUT_MS = 3000;
+
+/** An action is recorded before it runs, which needs a majority. */
+export const PEER_ACTION_TIMEOUT_MS = 10_000;
+
+/** The calls that local processes make to `peer` in order to reach other gateways. */
+export interface OthersPort extends ForwardingPort {
+  /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
+  trace(request: { node: string; question: string; withinMs?: number | undefined }): string | null;
+  /** The same for all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
+  waiting(request: { node: string; question: string; withinMs: number }): string | null;
+  /** Returns null if the gateway, which may be this one, does not respond. */
+  drain(request: { node: string }): DrainState | null;
+  /** Returns the gateway's messages that have no copy, or null if it does not respond. */
+  uncopied(request: { node: string }): Uncopied | null;
+  /** Returns the latest probe of each other gateway. */
+  probes(): readonly Probe[];
+}
+
+const MARGIN_MS = 500; // In case `peer` itself is down.
+
+export interface PeerProxyClient {
+  /** `withinMs` overrides PEER_QUERY_TIMEOUT_MS. */
+  trace(node: string, query: string, withinMs?: number): Promise<string | null>;
+  waiting(node: string, query: string, withinMs: number): Promise<string | null>;
+  drain(node: string): Promise<DrainState | null>;
+  uncopied(node: string): Promise<Uncopied | null>;
+  probes(): Promise<readonly Probe[] | null>;
+  close(): void;
+}
+
+export function createPeerProxyClient(layout: Layout): PeerProxyClient {
+  const ipc = createIpcClient<OthersPort>(layout.peerRequestSocket);
+  const call = <Name extends Method<OthersPort>>(
+    method: Name,
+    params: Request<OthersPort[Name]>,
+    timeoutMs: number,
+  ) =>
+    withTimeout(
+      ipc.call(method, params).catch(() => null),
+      timeoutMs + MARGIN_MS,
+    );
+  return {
+    trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
+      call('trace', { node, question: query, withinMs }, withinMs),
+    waiting: (node, query, withinMs) => call('waiting', { node, question: query, withinMs }, withinMs),
+    drain: (node) => call('drain', { node }, PEER_QUERY_TIMEOUT_MS),
+    uncopied: (node) => call('uncopied', { node }, UNCOPIED_TIMEOUT_MS),
+    probes: () => call('probes', null, 0),
+    close: () => ipc.close(),
+  };
+}

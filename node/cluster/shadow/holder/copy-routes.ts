@@ -1,0 +1,283 @@
+/**
+ * The holder's routes for requests from message owners (shadow-protocol.ts). A holder is a gateway that stores the
+ * second copy of a message accepted by another one, its owner. The epoch increases each time a spool is taken over or
+ * handed back.
+ *
+ * The requester is identified by its certificate and can access only its own copies. A request under an outdated epoch
+ * is rejected with 409, naming the gateway that took over.
+ */
+
+import type { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import {
+  jsonReply,
+  type PeerReply,
+  type PeerRequest,
+  type PeerRoute,
+  readWholeBody,
+} from '#node/cluster/peer/link/peer-route.ts';
+import { findHandler, type Method, type Request, type Result } from '#node/platform/ipc/port.ts';
+import { isSpoolId } from '#node/storage/spool/spool-id.ts';
+import {
+  type AdoptedResponse,
+  BODY_BYTES_MAX,
+  COPIES_BYTES_MAX,
+  COPIES_HEADER,
+  COPIES_MAX,
+  EPOCH_HEADER,
+  OWNED_HEADER,
+  SHADOW_REQUESTS,
+  type ShadowPort,
+  SIZE_HEADER,
+  STATUS_IN_LOCAL_SPOOL,
+  STATUSES_HEADER,
+} from '../protocol/shadow-protocol.ts';
+import type { Adoption } from './adoption.ts';
+import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
+import type { OwnerNotes } from './owner-notes.ts';
+import type { StandbyTakeover } from './standby-takeover.ts';
+import type { Takeover } from './takeover.ts';
+import type { TakeoverPromises } from './takeover-promises.ts';
+
+export interface CopyRoutesPorts {
+  readonly self: () => string;
+  readonly store: CopyStore;
+  readonly getOwnerNotes: (owner: string) => OwnerNotes;
+  readonly takeover: Takeover;
+  readonly standby: Pick<StandbyTakeover, 'respond' | 'recordContact'>;
+  readonly promises: TakeoverPromises;
+  readonly adoption: Pick<Adoption, 'take'>;
+  /** The message is in the local spool, or may turn out to be. */
+  readonly isInLocalSpool: (id: string) => boolean;
+  /** This gateway owns the message and has not finished it. */
+  readonly owns: (id: string) => boolean;
+  /** Called when another gateway was restored from a backup and has therefore lost copies of our messages. */
+  readonly onRestored: () => void;
+}
+
+/** A handler returns this for a 503. */
+const UNAVAILABLE = Symbol('unavailable');
+
+type Response<Name extends Method<ShadowPort>> = Result<ShadowPort[Name]> | typeof UNAVAILABLE;
+
+type ShadowHandlers = {
+  readonly [Name in Method<ShadowPort>]: (
+    query: Request<ShadowPort[Name]>,
+    request: PeerRequest,
+  ) => Promise<Response<Name>>;
+};
+
+/** The methods that are rejected under an outdated epoch. */
+const FENCED_METHODS: ReadonlySet<string> = new Set<Method<ShadowPort>>([
+  'discard',
+  'progress',
+  'held',
+  'not-claimed',
+  'take',
+]);
+
+export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
+  const { store, getOwnerNotes, takeover, promises, adoption } = ports;
+
+  function checkEpoch(owner: string, epoch: number): PeerReply | null {
+    ports.standby.recordContact(owner);
+    const state = takeover.findNewerClaim(owner, epoch);
+    return state === null ? null : jsonReply(state, 409);
+  }
+
+  async function put(request: PeerRequest): Promise<PeerReply> {
+    const [id = ''] = request.path;
+    const epoch = parseNumberHeader(request, EPOCH_HEADER);
+    const sizeBytes = parseNumberHeader(request, SIZE_HEADER);
+    if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
+    const rejection = checkEpoch(request.from, epoch);
+    if (rejection !== null) return rejection;
+    const notes = getOwnerNotes(request.from);
+    if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !notes.unclaimed.has(id))
+      await notes.recordReturned(id);
+    return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
+  }
+
+  async function putBatch(request: PeerRequest): Promise<PeerReply> {
+    const epoch = parseNumberHeader(request, EPOCH_HEADER);
+    const copies = parseCopiesHeader(request);
+    if (epoch === null || copies === null) return { status: 400 };
+    const rejection = checkEpoch(request.from, epoch);
+    if (rejection !== null) return rejection;
+    const totalBytes = copies.at(-1)!.end;
+    const bodyPromise = readWholeBody(request.body, totalBytes).catch(() => null);
+    const statuses = copies.map(({ id, start, end }) => {
+      const bytes = bodyPromise.then((body) =>
+        body?.length === totalBytes ? body.subarray(start, end) : null,
+      );
+      return storeCopy(request.from, epoch, id, bytes, end - start);
+    });
+    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(statuses)).join(',') } };
+  }
+
+  /** Stores one copy and returns its HTTP status. */
+  async function storeCopy(
+    owner: string,
+    epoch: number,
+    id: string,
+    body: CopyBody,
+    size: number,
+  ): Promise<number> {
+    if (ports.isInLocalSpool(id) || getOwnerNotes(owner).getAdopter(id) === ports.self())
+      return STATUS_IN_LOCAL_SPOOL;
+    if (!takeover.admitCopy(owner)) return 503;
+    try {
+      await store.put(owner, epoch, id, body, size);
+    } catch (error) {
+      if (!(error instanceof CopyError)) throw error;
+      return error.code === 'full' ? 507 : 400;
+    }
+    return 204;
+  }
+
+  /** Owners that have returned and asked what was adopted, with their epoch at that time. No more of their messages are granted. */
+  const returnEpochs = new Map<string, number>();
+
+  /**
+   * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
+   * been moved yet. That is recorded before responding, because the owner drops those messages.
+   */
+  async function handleAdoptedQuery(
+    owner: string,
+    { since, epoch, ids }: Request<ShadowPort['adopted']>,
+  ): Promise<AdoptedResponse> {
+    const notes = getOwnerNotes(owner);
+    returnEpochs.set(owner, epoch);
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(owner))
+      if (stored.epoch < epoch) for (const id of stored.ids) storedIds.add(id);
+    const presentIds = ids.filter((id) => storedIds.has(id));
+    await notes.recordAdopted(presentIds, epoch, ports.self());
+    const adopted = notes.adoptedSince(since, ids);
+    const byNode = Map.groupBy(adopted, (id) => notes.getAdopter(id) ?? '');
+    byNode.delete(ports.self());
+    const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
+    return { ids: adopted, claimants: notes.claimantsSince(since), granted };
+  }
+
+  /** Responds with 503 unless this gateway currently decides about these messages. */
+  async function handleGrant(
+    holder: string,
+    { of, epoch, ids }: Request<ShadowPort['grant']>,
+    copyEpoch: number,
+  ): Promise<Response<'grant'>> {
+    const state = takeover.getSpoolState(of);
+    const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
+    if (!isClaimant || (returnEpochs.get(of) ?? 0) > epoch) return UNAVAILABLE;
+    const notes = getOwnerNotes(of);
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(of)) for (const id of stored.ids) storedIds.add(id);
+    const granted = ids.filter(
+      (id) => !storedIds.has(id) && (notes.getAdopter(id, copyEpoch) ?? holder) === holder,
+    );
+    await notes.recordAdopted(granted, epoch, holder, copyEpoch);
+    const grantedIds = new Set(granted);
+    return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
+  }
+
+  /** Responds with 503 until the takeover has processed all local copies of these messages. */
+  async function handleTakenOverQuery({
+    of,
+    since,
+    ids,
+  }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
+    const isStored = (id: string): boolean => store.listEpochs(of).some((stored) => stored.ids.has(id));
+    if (ids.some(isStored)) return UNAVAILABLE;
+    // The gateway that first took a message over may since have been removed, along with its notes.
+    const notes = getOwnerNotes(of);
+    const taken = ids.filter(
+      (id) => notes.getAdopter(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
+    );
+    return { taken };
+  }
+
+  /**
+   * Discards earlier copies once the owner has settled under this epoch. Any message not reported to it as adopted is
+   * its own or done.
+   */
+  async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
+    const notes = getOwnerNotes(owner);
+    for (const stored of store.listEpochs(owner)) {
+      if (stored.epoch >= epoch) continue;
+      const unadopted = [...stored.ids].filter((id) => notes.getAdopter(id) === null);
+      await store.discard(owner, unadopted);
+    }
+  }
+
+  const handlers: ShadowHandlers = {
+    async discard({ ids }, { from }) {
+      const notes = getOwnerNotes(from);
+      // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
+      const unadopted = ids.filter((id) => notes.getAdopter(id) !== ports.self());
+      await store.discard(from, unadopted);
+      notes.forgetProgress(unadopted);
+    },
+    async progress({ progress }, { from }) {
+      await getOwnerNotes(from).addProgress(progress);
+    },
+    async held({ epoch }, { from, path }) {
+      if (path[1] === 'all') {
+        ports.onRestored();
+        return { ids: store.listEpochs(from).flatMap(({ ids }) => [...ids]) };
+      }
+      await discardObsoleteCopies(from, epoch);
+      const current = store.listEpochs(from).find((copies) => copies.epoch === epoch);
+      return { ids: [...(current?.ids ?? [])] };
+    },
+    async 'not-claimed'({ forMs }, { from }) {
+      if (takeover.isClaiming(from)) return { promised: false };
+      promises.grant(from, forMs);
+      return { promised: true };
+    },
+    adopted: (query, { from }) => handleAdoptedQuery(from, query),
+    grant: (query, { from, path }) => handleGrant(from, query, Number(path[1]) || -1),
+    'taken-over': handleTakenOverQuery,
+    take: async ({ ids }, { from }) => ({ taken: await adoption.take(from, ids) }),
+    unclaimed: (query, { from }) => ports.standby.respond(from, query),
+  };
+
+  async function post(request: PeerRequest): Promise<PeerReply> {
+    const [method = ''] = request.path;
+    if (method === 'copies') return putBatch(request);
+    const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
+    const handle = findHandler<(query: unknown, request: PeerRequest) => Promise<unknown>>(handlers, method);
+    if (!schema || !handle) return { status: 404 };
+    const bytes = await readWholeBody(request.body, BODY_BYTES_MAX);
+    if (bytes === null) return { status: 413 };
+    const query = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
+    if (!query.success) return { status: 400 };
+    const rejection = FENCED_METHODS.has(method) ? checkEpoch(request.from, query.data.epoch) : null;
+    if (rejection !== null) return rejection;
+    const result = await handle(query.data, request);
+    if (result === UNAVAILABLE) return { status: 503 };
+    return result === undefined ? { status: 204 } : jsonReply(result);
+  }
+
+  return [
+    { method: 'PUT', prefix: 'shadow', handle: put },
+    { method: 'POST', prefix: 'shadow', handle: post },
+  ];
+}
+
+function parseNumberHeader({ headers }: PeerRequest, name: string): number | null {
+  const text = headers[name];
+  return typeof text === 'string' && /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** The offsets of the copies in the body; null if the header is malformed or exceeds the limits. */
+function parseCopiesHeader({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
+  const copies = [];
+  let start = 0;
+  for (const entry of String(headers[COPIES_HEADER]).split(',')) {
+    const [, id = '', size = ''] = /^(\S+) (\d{1,7})$/.exec(entry) ?? [];
+    if (!isSpoolId(id)) return null;
+    copies.push({ id, start, end: start + Number(size) });
+    start += Number(size);
+  }
+  return copies.length <= COPIES_MAX && start <= COPIES_BYTES_MAX ? copies : null;
+}

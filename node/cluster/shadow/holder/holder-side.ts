@@ -1,0 +1,122 @@
+/** This gateway as a holder: stores copies, serves their owners, and takes over when an owner fails. */
+import { randomUUID } from 'node:crypto';
+import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { loadOperatorActions } from '../owner/operator-actions.ts';
+import { callGateway, callInBatches } from '../protocol/call-gateway.ts';
+import type { SidePorts } from '../protocol/shadow-ports.ts';
+import { type AdoptionPorts, createAdoption } from './adoption.ts';
+import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
+import { CopyStore } from './copy-store.ts';
+import { OwnerNotes } from './owner-notes.ts';
+import { StandbyTakeover, type StandbyTakeoverPorts } from './standby-takeover.ts';
+import { Takeover } from './takeover.ts';
+import { createTakeoverPromises } from './takeover-promises.ts';
+
+export interface HolderSide {
+  readonly store: CopyStore;
+  readonly takeover: Takeover;
+  readonly standby: StandbyTakeover;
+  readonly getOwnerNotes: (owner: string) => OwnerNotes;
+  readonly routes: readonly PeerRoute[];
+  sweepNotes(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** What the holder side needs from the owner side. */
+type OwnerCallbacks = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
+  Pick<CopyRoutesPorts, 'isInLocalSpool' | 'owns' | 'onRestored'> &
+  Pick<StandbyTakeoverPorts, 'getMessageStates' | 'settledEpoch'> & {
+    readonly relinquish: (ids: readonly string[]) => Promise<void>;
+  };
+
+export function createHolderSide(
+  ports: SidePorts,
+  { admit, onAdopting, getMessageStates, settledEpoch, relinquish, ...ownerCallbacks }: OwnerCallbacks,
+): HolderSide {
+  const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
+  const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
+  const notes = new Map<string, OwnerNotes>();
+  const getOwnerNotes = (owner: string): OwnerNotes => {
+    const ownerNotes = notes.get(owner) ?? new OwnerNotes(store.ownerFolder(owner));
+    notes.set(owner, ownerNotes);
+    return ownerNotes;
+  };
+  const self = (): string => view()?.self ?? '';
+  const adopter = createAdoption({
+    layout,
+    self,
+    store,
+    getOwnerNotes,
+    async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
+      const chunks = await callInBatches(ids, async (chunk) => {
+        const query = { of: owner, epoch, ids: chunk };
+        const response = await callGateway(client, claimant, 'grant', query, { segment: copyEpoch });
+        return response && [response];
+      });
+      return (
+        chunks && {
+          granted: chunks.flatMap((grant) => grant.granted),
+          taken: chunks.flatMap((grant) => grant.taken),
+        }
+      );
+    },
+    admit,
+    getOperatorActions: (id) => loadOperatorActions(ports.ledger, id),
+    onAdopting,
+    log,
+  });
+  const promises = createTakeoverPromises({
+    ownerFolder: (owner) => store.ownerFolder(owner),
+    bootId,
+    nowNs,
+  });
+  const recordPreviousClaimant = (owner: string, epoch: number, previousClaimant: string): Promise<void> =>
+    getOwnerNotes(owner).recordClaim(epoch, previousClaimant);
+  const takeover = new Takeover({
+    cluster,
+    store,
+    promises,
+    adopt: adopter.adopt,
+    recordPreviousClaimant,
+    log,
+  });
+  const standby = new StandbyTakeover({
+    ...{ view, nowNs, getOwnerNotes, getMessageStates, settledEpoch, log },
+    afterMs: () => settings.cluster.takeoverAfterMs,
+    nowMs: Date.now,
+    listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
+    canClaim: promises.canClaim,
+    take: adopter.take,
+    async returnToOwner(owner, ids) {
+      await relinquish(ids);
+      await store.discard(owner, ids);
+    },
+    isOutdated: (owner, epoch) => takeover.findNewerClaim(owner, epoch) !== null,
+    newRound: randomUUID,
+  });
+  return {
+    store,
+    takeover,
+    standby,
+    getOwnerNotes,
+    routes: copyRoutes({
+      self,
+      store,
+      getOwnerNotes,
+      takeover,
+      standby,
+      promises,
+      adoption: adopter,
+      ...ownerCallbacks,
+    }),
+    async sweepNotes() {
+      for (const owner of store.ownersOnDisk()) getOwnerNotes(owner).sweep((id) => store.has(owner, id));
+    },
+    async stop() {
+      await standby.close();
+      await adopter.close();
+      for (const ownerNotes of notes.values()) await ownerNotes.close();
+      await store.close();
+    },
+  };
+}

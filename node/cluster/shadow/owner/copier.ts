@@ -1,0 +1,182 @@
+/**
+ * Copies a message to the disk of another gateway, its holder. The epoch increases each time a spool is taken over or
+ * handed back.
+ *
+ * The body is requested again for each attempt. The result is the node that has stored it durably, null if none did in
+ * time, or `deposed` if our spool was taken over meanwhile, in which case the holder may adopt a copy made earlier. A
+ * gateway that may have the copy without having confirmed it is asked to discard it.
+ *
+ * Each holder gets HOLDER_TIMEOUT_MS and all together COPY_TIMEOUT_MS, both extended for large messages (timing.ts). If
+ * a copy is only preferred, a holder that has been unresponsive for COPY_TIMEOUT_MS is skipped until it responds again.
+ * The call rejects only if `body` throws. `onDeposed` is called when a holder reports that the epoch is over.
+ */
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { rankHolders } from '../protocol/holder-choice.ts';
+import { claimedResponseSchema, STATUS_IN_LOCAL_SPOOL } from '../protocol/shadow-protocol.ts';
+import {
+  BACKOFF_MS,
+  COPY_BYTES_PER_MS,
+  COPY_TIMEOUT_MS,
+  HOLDER_TIMEOUT_MS,
+  REJECTED_RETRY_MS,
+  SHORT_COPY_TIMEOUT_MS,
+} from '../protocol/timing.ts';
+import { type CopyRequest, createCopySender } from './copy-requests.ts';
+
+const PAUSE_MS = 100; // Pause between rounds through the holders.
+const POSTPONED_MAX = 100_000;
+const NS_PER_MS = 1_000_000n;
+
+export interface CopierPorts {
+  readonly client: Pick<PeerClient, 'request'>;
+  readonly view: () => ClusterView | null;
+  /** Our epoch; null while it is unknown or being renewed. */
+  readonly epoch: () => number | null;
+  readonly nowNs: () => bigint;
+  /** Whether it is currently safe to place a copy on this node. */
+  readonly canHold: (node: string) => boolean;
+  /** Discards an unwanted copy that the node may have. */
+  readonly discard: (node: string, spoolId: string) => void;
+  /** True while a discard of this copy is unacknowledged. */
+  readonly isDiscarding: (node: string, spoolId: string) => boolean;
+  /**
+   * True while the node has unacknowledged discards. They are retried until it responds, so this also shows when a
+   * silent holder is back.
+   */
+  readonly hasPendingDiscards: (node: string) => boolean;
+  /**
+   * The operator prefers a rare duplicate to a delay (`cluster.takeoverAfterMs`). A silent holder is then skipped after
+   * SHORT_COPY_TIMEOUT_MS, and a copy that it has not confirmed counts as not made.
+   */
+  readonly prefersSpeed?: () => boolean;
+  readonly onDeposed: (epoch: number, owner: string) => void;
+}
+
+/** `mayExist`: a gateway may have stored a copy without confirming it. */
+export type CopyResult = { readonly holder: string | null; readonly mayExist?: true } | 'deposed';
+
+/**
+ * `require` and `prefer`: a sender is waiting, and holders are tried until the timeout (with `prefer`, only while one
+ * may still accept the copy). `repair`: the message was accepted earlier, and each responsive holder is tried once.
+ */
+type CopyPurpose = 'require' | 'prefer' | 'repair';
+
+export interface Copier {
+  copy(
+    spoolId: string,
+    sizeBytes: number,
+    body: () => Uint8Array | Readable,
+    purpose: CopyPurpose,
+  ): Promise<CopyResult>;
+  /** True if any holder is currently available. */
+  canCopy(): boolean;
+}
+
+export function createCopier(ports: CopierPorts): Copier {
+  const { nowNs, prefersSpeed = () => false } = ports;
+  const request = createCopySender(ports.client);
+  const backoffUntil = new Map<string, bigint>();
+  const rejectsUntil = new Map<string, bigint>();
+  const unresponsiveSince = new Map<string, bigint>();
+  /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
+  const postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
+  const deadlineIn = (ms: number): bigint => nowNs() + BigInt(ms) * NS_PER_MS;
+  const isPostponed = (node: string, spoolId: string): boolean =>
+    nowNs() < (postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
+  const isBackingOff = (node: string): boolean => nowNs() < (backoffUntil.get(node) ?? 0n);
+
+  function shouldTry(node: string, purpose: CopyPurpose): boolean {
+    if (!ports.hasPendingDiscards(node)) unresponsiveSince.delete(node);
+    if (purpose === 'require') return true;
+    if (nowNs() < (rejectsUntil.get(node) ?? 0n)) return false;
+    const sinceNs = unresponsiveSince.get(node);
+    const waitMs = prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
+    return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS);
+  }
+
+  function candidates(purpose: CopyPurpose): string[] {
+    const view = ports.view();
+    if (view === null) return [];
+    return rankHolders(view, isBackingOff).filter((node) => ports.canHold(node) && shouldTry(node, purpose));
+  }
+
+  async function put(
+    copy: Omit<CopyRequest, 'epoch' | 'body'>,
+    body: () => Uint8Array | Readable,
+  ): Promise<'copied' | 'rejected' | 'still-there' | 'failed' | 'silent' | 'unsent' | 'deposed'> {
+    const epoch = ports.epoch();
+    if (epoch === null) return 'rejected';
+    try {
+      const response = await request({ ...copy, epoch, body: body() });
+      if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
+      if (response.status === STATUS_IN_LOCAL_SPOOL) return 'still-there';
+      if (response.status === 409) {
+        const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
+        if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
+      }
+      return response.status === 500 ? 'failed' : 'rejected'; // An internal error may occur after the copy was stored.
+    } catch (error) {
+      if (!isPeerError(error)) throw error;
+      return error.isUnsent ? 'unsent' : 'silent';
+    }
+  }
+
+  function postpone(key: string): void {
+    if (postponed.size >= POSTPONED_MAX) postponed.clear();
+    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
+    postponed.set(key, { untilNs: deadlineIn(waitMs), waitMs });
+  }
+
+  return {
+    canCopy: () => candidates('repair').length > 0,
+    async copy(spoolId, sizeBytes, body, purpose) {
+      const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
+      const deadlineNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
+      const remainingMs = (): number => Number((deadlineNs - nowNs()) / NS_PER_MS);
+      const tried = new Set<string>();
+      let mayExist = false;
+      while (remainingMs() > 0) {
+        const holders = candidates(purpose).filter((candidate) => !isPostponed(candidate, spoolId));
+        const node = holders.find(
+          (candidate) => !tried.has(candidate) && !ports.isDiscarding(candidate, spoolId),
+        );
+        if (node === undefined) {
+          if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
+          tried.clear();
+          await sleep(PAUSE_MS);
+          continue;
+        }
+        tried.add(node);
+        const startedNs = nowNs();
+        const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, remainingMs());
+        const isOwned = purpose === 'repair';
+        const outcome = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
+        if (outcome === 'copied' && ports.canHold(node)) {
+          for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
+          postponed.delete(`${node} ${spoolId}`);
+          return { holder: node };
+        }
+        if (outcome === 'deposed') return outcome;
+        if (outcome === 'still-there') {
+          postpone(`${node} ${spoolId}`);
+          continue;
+        }
+        if (outcome !== 'rejected') ports.discard(node, spoolId);
+        mayExist ||= outcome !== 'rejected' && outcome !== 'unsent';
+        backoffUntil.set(node, deadlineIn(BACKOFF_MS));
+        if (outcome !== 'silent' && outcome !== 'unsent')
+          rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
+        else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
+      }
+      return { holder: null, ...(mayExist && !prefersSpeed() && { mayExist }) };
+    },
+  };
+}
+
+/** Matches by name, so that any transport's PeerError qualifies. */
+function isPeerError(error: unknown): error is PeerError {
+  return error instanceof Error && error.name === 'PeerError';
+}

@@ -1,0 +1,63 @@
+/**
+ * Reads which parts of a message operators have deleted, bounced or released. These actions are recorded in the event
+ * log before they are confirmed, so a gateway that adopts a copy knows them even if the owner failed before notifying
+ * the holder.
+ */
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
+import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
+import { releasedMarker } from '../protocol/progress.ts';
+
+export interface OperatorActions {
+  /** Recipients for whom the message was deleted. */
+  readonly deleted: readonly string[];
+  /** Recipients for whom it was bounced. The sender may not have the bounce yet. */
+  readonly bounced: readonly string[];
+  readonly deletedQueueIds: readonly string[];
+  /** Markers for the rules that it may skip. */
+  readonly released: readonly string[];
+}
+
+const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>([
+  'HeldMailDropped',
+  'HeldMailReturned',
+  'HeldMailReleased',
+  'QueuedMailDeleted',
+  'QueuedMailReturned',
+]);
+
+const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
+
+export async function loadOperatorActions(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  spoolId: string,
+): Promise<OperatorActions> {
+  const outcomes = new Map<string, 'deleted' | 'bounced' | 'released'>();
+  const deletedQueueIds: string[] = [];
+  const released: string[] = [];
+  for (const stored of await ledger.readStream(mailStream(spoolId))) {
+    if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
+    const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
+    const { type, part, recipients } = action;
+    if (action.type === 'HeldMailReleased' && action.pastRule !== null)
+      for (const address of recipients) released.push(releasedMarker(address, action.pastRule));
+    if (type === 'QueuedMailDeleted' && part !== unprocessedQueueId(spoolId)) {
+      deletedQueueIds.push(part);
+      // A notice can go to a recipient of the message. Its id is not derived from its recipients alone.
+      if (queueIdDigest(part) !== queueIdDigest(buildQueueId(spoolId, 0, recipients))) continue;
+    }
+    const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
+    const outcome = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';
+    for (const address of recipients) outcomes.set(address, outcome);
+  }
+  const recipientsWith = (outcome: string): string[] =>
+    [...outcomes.keys()].filter((address) => outcomes.get(address) === outcome);
+  return {
+    deleted: recipientsWith('deleted'),
+    bounced: recipientsWith('bounced'),
+    deletedQueueIds,
+    released,
+  };
+}

@@ -1,0 +1,129 @@
+/** Serves the calls from this gateway's `receive`, `protect` and `send` processes on two sockets (local-protocol.ts). */
+import { createReadStream, type ReadStream } from 'node:fs';
+import { join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
+import { isSpoolId } from '#node/storage/spool/spool-id.ts';
+import type {
+  CopyReply,
+  CopyRequest,
+  ProgressCalls,
+  ProgressNotification,
+  ShadowCalls,
+} from '../protocol/local-protocol.ts';
+import { OUTCOME_DELAY_MS } from '../protocol/timing.ts';
+import { findIncomingFile } from './local-messages.ts';
+import type { OwnerSide } from './owner-side.ts';
+
+const READ_BUFFER_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
+
+export interface ProgressServerPorts
+  extends Pick<OwnerSide, 'registry' | 'copies' | 'ownSpool' | 'fence' | 'reconcile' | 'drain'> {
+  readonly layout: Layout;
+  /** Whether the 250 reply waits for a copy. */
+  readonly isRequired: () => boolean;
+  /** Whether the gateway accepts mail; null until the state of the cluster is known. */
+  readonly accepting: () => boolean | null;
+  /** Whether no other gateway responds. */
+  readonly lacksHolder: () => boolean;
+  readonly isSuperseded: () => boolean;
+  readonly log: Log;
+}
+
+export async function serveProgress(ports: ProgressServerPorts): Promise<RunningProcess> {
+  const { layout, registry, copies, ownSpool, reconcile, log } = ports;
+  const changed = new Set<string>();
+  let decided: string[] = [];
+  let outcomeTimer: NodeJS.Timeout | undefined;
+
+  function isOnlyQueued(spoolId: string): boolean {
+    const { held, delivered, left } = registry.get(spoolId)!;
+    return !held && delivered.size + left.size === 0;
+  }
+
+  /** Most messages are delivered before then, and their holder never needs the outcome. */
+  function scheduleOutcome(spoolId: string): void {
+    if (decided.push(spoolId) > 1) return;
+    outcomeTimer = setTimeout(() => {
+      for (const id of decided) reconcile.sendProgress(id);
+      decided = [];
+    }, OUTCOME_DELAY_MS);
+  }
+
+  async function copy({ spoolId, sizeBytes, bytes }: CopyRequest): Promise<CopyReply> {
+    if (!isSpoolId(spoolId)) return { outcome: 'none' };
+    const body = (): Uint8Array | ReadStream =>
+      bytes ?? createReadStream(incomingPath(layout, spoolId), { highWaterMark: READ_BUFFER_BYTES });
+    const isRequired = ports.isRequired();
+    const result = await copies
+      .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
+      .catch((error: Error) => {
+        log.warn({ spoolId, error: error.message }, 'message could not be copied');
+        return { holder: null, mayExist: true };
+      });
+    if (result === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
+    if (result.holder !== null) registry.register(spoolId, result.holder);
+    else if (!isRequired && result.mayExist) registry.register(spoolId, null);
+    else if (!isRequired) registry.registerWithoutCopy(spoolId);
+    return { outcome: result.holder === null ? 'none' : 'copied' };
+  }
+
+  function applyNotifications(notifications: readonly ProgressNotification[]): void {
+    for (const notification of notifications) {
+      if (notification.type === 'delivered') ownSpool.onDelivered(notification.spoolId);
+      const result = registry.apply(notification);
+      if (result === 'done') {
+        changed.delete(notification.spoolId);
+        reconcile.done(notification.spoolId);
+      } else if (
+        result === 'progress' &&
+        notification.type === 'decided' &&
+        isOnlyQueued(notification.spoolId)
+      )
+        scheduleOutcome(notification.spoolId);
+      else if (result === 'progress') changed.add(notification.spoolId);
+      if (notification.type === 'gone' && registry.get(notification.spoolId)?.held)
+        reconcile.scheduleReconcile();
+    }
+    // Send progress once per batch, since most messages finish before the holder needs it.
+    for (const id of changed) reconcile.sendProgress(id);
+    changed.clear();
+  }
+
+  const onFault = (error: unknown, method: string): void =>
+    log.error({ method, error: (error as Error).stack }, 'fault');
+  const servers: IpcServer[] = [
+    await startIpcServer<ShadowCalls>(layout.shadowSocket, {
+      calls: {
+        copy,
+        possible: () => copies.canCopy(),
+        accepting: ports.accepting,
+        lacksHolder: ports.lacksHolder,
+      },
+      onFault,
+    }),
+    await startIpcServer<ProgressCalls>(layout.progressSocket, {
+      calls: {
+        news: ({ news }) => applyNotifications(news),
+        extension: ports.fence.extension,
+        verdicts: ({ ids }) => ({
+          verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),
+        }),
+      },
+      onFault,
+    }),
+  ];
+  return {
+    async stop() {
+      for (const server of servers) await server.close();
+      clearTimeout(outcomeTimer);
+    },
+  };
+}
+
+/** The complete file of a message that is being accepted. */
+function incomingPath(layout: Layout, spoolId: string): string {
+  return findIncomingFile(layout, spoolId) ?? join(layout.spoolIncoming, `${spoolId}.tmp`);
+}

@@ -1,0 +1,175 @@
+/** Our mail domains, and their users who hold a seat (a licence to sign and decrypt). */
+
+import { domainOf } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
+import {
+  DEFAULT_RECIPIENT_CHECK,
+  type MailDomain,
+  type MailDomainSettings,
+  mailDomainDecider,
+  type RecipientCheck,
+} from '#domain/users/mail-domain.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import { type Seats, seatLimitSetting } from '#domain/users/seats.ts';
+import { type User, type UserEvent, userDecider } from '#domain/users/user.ts';
+import type { ErasuresProjection } from './erasures.ts';
+import { evolve } from './folds.ts';
+import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+
+interface UserRow {
+  readonly state: User;
+  readonly sinceMs: number;
+  readonly byOperator: boolean;
+}
+
+export type EnrolledUser = Extract<User, { status: 'enrolled' }> & {
+  readonly sinceMs: number;
+  /** Enrolled by an operator, not by a message or a directory. */
+  readonly byOperator: boolean;
+};
+export interface OurDomain {
+  readonly domain: string;
+  readonly settings: MailDomainSettings;
+  readonly organisation: string;
+  readonly recipientCheck: RecipientCheck;
+  /** Whether its users' public keys may be published. */
+  readonly published: boolean;
+  readonly sinceMs: number;
+}
+
+interface SavedUsers {
+  readonly people: ReadonlyMap<string, UserRow>;
+  readonly domains: ReadonlyMap<string, { state: MailDomain; sinceMs: number }>;
+  readonly seatLimit: number | null;
+}
+
+export class UsersProjection implements Projection<SavedUsers> {
+  readonly #users = new Map<string, UserRow>();
+  readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
+
+  #seatLimit = seatLimitSetting.zero;
+  #domainOwners: Readonly<Record<string, string>> | null = null;
+  readonly #erasures: Pick<ErasuresProjection, 'listPseudonyms'>;
+
+  constructor(erasures: Pick<ErasuresProjection, 'listPseudonyms'>) {
+    this.#erasures = erasures;
+  }
+
+  apply(event: RecordedEvent): void {
+    if (event.stream === seatLimitSetting.stream) {
+      this.#seatLimit = evolve(seatLimitSetting, this.#seatLimit, event);
+      return;
+    }
+    const domain = streamId(event, 'mail-domain');
+    if (domain !== null) {
+      const before = this.#domains.get(domain);
+      const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.zero, event);
+      this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
+      this.#domainOwners = null;
+      return;
+    }
+    const address = streamId(event, 'person');
+    if (address === null) return;
+    const key = address.toLowerCase();
+    const before = this.#users.get(key);
+    const change = decodeEvent<UserEvent>(userDecider, event);
+    const state = userDecider.evolve(before?.state ?? userDecider.zero, change);
+    const byOperator =
+      change.type === 'PersonEnrolled'
+        ? change.link === undefined && !/^(?:node\/|system$)/.test(event.actor)
+        : (before?.byOperator ?? false);
+    this.#users.set(key, { state, sinceMs: before?.sinceMs ?? event.atMs, byOperator });
+  }
+
+  save(): SavedUsers {
+    return { people: this.#users, domains: this.#domains, seatLimit: this.#seatLimit };
+  }
+
+  restore(saved: SavedUsers): void {
+    refill(this.#users, saved.people);
+    refill(this.#domains, saved.domains);
+    this.#domainOwners = null;
+    this.#seatLimit = saved.seatLimit;
+  }
+
+  findDomain(address: string): OurDomain | null {
+    const row = this.#findDomainRow(address);
+    return row ? toOurDomain(row) : null;
+  }
+
+  #findDomainRow(address: string): { state: MailDomain; sinceMs: number } | undefined {
+    return this.#domains.get(domainOf(address).toLowerCase());
+  }
+
+  /** Returns null for an address outside our domains. */
+  findOrganisation(address: string): string | null {
+    const state = this.#findDomainRow(address)?.state; // Called ten times per message, so avoid building a row.
+    return state?.status === 'ours' ? (state.organisation ?? FIRST_ORGANISATION) : null;
+  }
+
+  findEnrolled(address: string): EnrolledUser | null {
+    const row = this.#users.get(address.toLowerCase());
+    return row ? toEnrolledUser(row) : null;
+  }
+
+  /** Includes users who no longer hold a seat, even if they were erased. */
+  getState(address: string): User {
+    const row = this.#users.get(address.toLowerCase());
+    if (row) return row.state;
+    const wasErased = this.#erasures.listPseudonyms(address).some((pseudonym) => this.#users.has(pseudonym));
+    return wasErased || isPseudonym(address) ? { status: 'removed' } : userDecider.zero;
+  }
+
+  /** Former addresses of current users, which still receive mail. */
+  *formerAddresses(): Iterable<string> {
+    for (const { state } of this.#users.values())
+      if (state.status === 'removed' && state.retired?.now && this.findEnrolled(state.retired.now))
+        yield state.retired.address;
+  }
+
+  /** Whether the address has a seat or would get one on demand. A removed user never does. */
+  mayHaveSeat(address: string): boolean {
+    const { status } = this.getState(address);
+    if (status === 'enrolled') return true;
+    return status !== 'removed' && this.findDomain(address)?.settings.enrolAtFirstNeed === true;
+  }
+
+  seats(): Seats {
+    let taken = 0;
+    for (const { state } of this.#users.values()) if (state.status === 'enrolled') taken += 1;
+    return { taken, limit: this.#seatLimit };
+  }
+
+  *people(): Iterable<EnrolledUser> {
+    for (const row of this.#users.values()) {
+      const user = toEnrolledUser(row);
+      if (user) yield user;
+    }
+  }
+
+  /** Mail domain → organisation. The same object until a mail domain changes. */
+  domainOwners(): Readonly<Record<string, string>> {
+    this.#domainOwners ??= Object.fromEntries(
+      [...this.domains()].map((item) => [item.domain, item.organisation]),
+    );
+    return this.#domainOwners;
+  }
+
+  *domains(): Iterable<OurDomain> {
+    for (const row of this.#domains.values()) {
+      const domain = toOurDomain(row);
+      if (domain) yield domain;
+    }
+  }
+}
+
+const toEnrolledUser = ({ state, ...row }: UserRow): EnrolledUser | null =>
+  state.status === 'enrolled' ? { ...state, ...row } : null;
+
+function toOurDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): OurDomain | null {
+  if (state.status !== 'ours') return null;
+  const { domain, settings, organisation = FIRST_ORGANISATION } = state;
+  const { recipientCheck = DEFAULT_RECIPIENT_CHECK, published = true } = state;
+  return { domain, settings, organisation, recipientCheck, published, sinceMs };
+}

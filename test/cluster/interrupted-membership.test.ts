@@ -1,0 +1,117 @@
+/**
+ * Membership operations complete without their operator. The command, and also a gateway, is killed at each step of a
+ * drain, a replacement and a departure, while changes and mail keep flowing.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
+import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { submit } from '../support/gateway/submit.ts';
+import { until } from '../support/gateway/until.ts';
+import { flowsUntil } from './background-traffic.ts';
+import { type Replacing, replacing } from './replacing.ts';
+import { type RunningCommand, runningCommand } from './running-command.ts';
+
+const WITHIN_MS = 180_000;
+const DOMAIN = 'ours.example';
+const RECORDED = /continues even if you interrupt this command/;
+let cluster: ScratchCluster;
+const commands: RunningCommand[] = [];
+
+before(async () => {
+  cluster = await ScratchCluster.voters(3);
+  await addDomain(cluster.first, DOMAIN);
+  for (const gateway of cluster.gateways) await cluster.appears(gateway, DOMAIN);
+});
+after(async () => {
+  for (const command of commands) await command.kill();
+  await cluster?.remove();
+});
+
+/** Runs the command on this gateway, and kills it as soon as it reports that the request is recorded. */
+async function givenAndKilled(on: Gateway, ...words: readonly string[]): Promise<void> {
+  const command = runningCommand(on, 'cluster', ...words, '--reason', 'test');
+  commands.push(command);
+  await command.says(RECORDED);
+  await command.kill();
+}
+
+const accepts = ({ outsidePort }: Gateway): Promise<boolean> =>
+  submit(outsidePort, {
+    from: 'a@partner.example',
+    to: [`x@${DOMAIN}`],
+    mail: 'Subject: x\r\n\r\nx\r\n',
+  }).then(
+    () => true,
+    () => false,
+  );
+
+const rolesOf = ({ members }: ClusterStatus): string[] => members.map(({ name, role }) => `${name} ${role}`);
+
+describe('a requested membership operation', () => {
+  it('a drain keeps the gateway empty and not accepting mail, even across a kill and restart, until it is cancelled', async () => {
+    const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
+    await givenAndKilled(first, 'drain', 'gw-2');
+    await second.stop('SIGKILL');
+    await second.start();
+    const emptied = until(
+      async () => {
+        const asked = third.admin.query<DrainState>('cluster.draining', { member: 'gw-2' });
+        const { draining, left } = await asked.catch(() => ({ draining: false, left: 1 }));
+        return draining && left === 0;
+      },
+      WITHIN_MS,
+      () => cluster.output(),
+    );
+    const flow = { changesOn: [first, third], mailsOn: [first, third], domain: DOMAIN, seenOn: third };
+    await flowsUntil(cluster, emptied, flow);
+    assert.equal(await accepts(second), false);
+    const { out } = await cli(third.settingsFile, 'cluster');
+    assert.match(out, /gw-2 is kept drained \(test\); to cancel: sealgate cluster drain gw-2 --cancel/);
+    const back = await succeeds(
+      cli(third.settingsFile, 'cluster', 'drain', 'gw-2', '--cancel', '--reason', 'back'),
+    );
+    assert.match(back.out, /gw-2 stays a member and accepts mail again/);
+    await until(
+      () => accepts(second),
+      WITHIN_MS,
+      () => cluster.output(),
+    );
+  });
+
+  it('a replacement removes the old gateway once the new one has caught up, although no command is watching', async () => {
+    const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
+    const asked: Replacing = replacing(first, 'gw-3');
+    commands.push(asked);
+    const token = await asked.offer();
+    await asked.kill();
+    const again = replacing(second, 'gw-3'); // It can be watched from any gateway, and that command can be killed too.
+    commands.push(again);
+    await again.says(/waiting for the new gateway/);
+    const fourth = await cluster.joinWith(token);
+    await again.kill();
+    await cluster.appears(fourth, DOMAIN);
+    const isOut = ({ members }: ClusterStatus): boolean => members.every(({ name }) => name !== 'gw-3');
+    const replaced = cluster
+      .settled(first, isOut)
+      .then(() => cluster.settled(first, ({ replacement, writable }) => replacement === null && writable));
+    const flow = { changesOn: [first, second], mailsOn: [first, third], domain: DOMAIN, seenOn: fourth };
+    await flowsUntil(cluster, replaced, flow);
+    assert.deepEqual(rolesOf(await replaced), ['gw-1 voter', 'gw-2 voter', 'gw-4 voter']);
+    assert.equal(await accepts(third), false);
+  });
+
+  it('a departure removes the gateway and leaves a pair', async () => {
+    const [first, second, , fourth] = cluster.gateways as [Gateway, Gateway, Gateway, Gateway];
+    await givenAndKilled(fourth, 'leave', '--to-pair');
+    const left = cluster.settled(first, ({ writable, members }) => writable && members.length === 2);
+    const flow = { changesOn: [first, second], mailsOn: [first, second], domain: DOMAIN, seenOn: second };
+    await flowsUntil(cluster, left, flow);
+    assert.deepEqual(rolesOf(await left), ['gw-1 voter', 'gw-2 standby']);
+    assert.equal(await accepts(fourth), false);
+  });
+});

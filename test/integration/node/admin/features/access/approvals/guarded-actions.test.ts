@@ -1,0 +1,166 @@
+/**
+ * Four-eyes approval for rules and quarantined messages, scheduled publication, and rollback. With a real log.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import {
+  type PolicyService,
+  policyService,
+  publishDueDrafts,
+} from '#node/admin/features/policy/rules/policy-service.ts';
+import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const HOUR_MS = 3_600_000;
+const NEEDED = { code: 'needs-consent' };
+
+let stage: RealParts;
+let policy: PolicyService;
+let approvals: ApprovalsService;
+
+before(async () => {
+  stage = await realParts();
+  policy = policyService(stage.parts, { run: () => assert.fail('nothing is tried here') });
+  approvals = createApprovalsService(stage.parts, ACCESS_RULES);
+  for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
+});
+after(() => stage?.stop());
+
+const createRuleSet = (name: string): RuleSet => ({
+  ...DEFAULT_RULE_SET,
+  rules: [{ ...DEFAULT_RULE_SET.rules[0]!, name }],
+});
+const now = async () => ({ version: (await policy.state()).version });
+const draft = async (name: string) =>
+  policy.saveDraft({ book: createRuleSet(name), ...(await now()) }, stage.by('paul'));
+const publish = async () => policy.publish(await now(), stage.by('paul'));
+const schedule = async (fromMs: number | null) =>
+  policy.schedule({ ...(await now()), fromMs }, stage.by('paul', 'new year'));
+async function names(): Promise<(string | undefined)[]> {
+  await awaitReadModels(stage.parts);
+  const { published, draft: saved } = await policy.state();
+  return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
+}
+async function approveNewest(): Promise<void> {
+  const [row] = await approvals.list({ actor: 'operator/pia', acts: APPROVABLE_ACTIONS, canViewAll: false });
+  await approvals.decide({ id: row!.id, decision: 'approve', acts: APPROVABLE_ACTIONS }, stage.by('pia'));
+}
+
+describe('rules', () => {
+  it('can be rolled back, which keeps the draft', async () => {
+    await draft('first');
+    await publish();
+    await assert.rejects(policy.undo(await now(), stage.by('paul')), /no earlier published rule set/);
+    await draft('second');
+    await publish();
+    await draft('third');
+    assert.equal((await policy.before({}))?.rules[0]?.name, 'first');
+    await policy.undo(await now(), stage.by('paul'));
+    assert.deepEqual(await names(), ['first', 'third']);
+  });
+
+  it('are published at the scheduled time, once, unchanged, and in the name of the operator who scheduled them', async () => {
+    await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is in the past/);
+    await schedule(stage.parts.nowMs() + HOUR_MS);
+    await assert.rejects(draft('slipped in'), /scheduled for publication/);
+    await publishDueDrafts(stage.parts);
+    assert.deepEqual(await names(), ['first', 'third']);
+    stage.advance(HOUR_MS);
+    const { version } = await now();
+    await Promise.all([publishDueDrafts(stage.parts), publishDueDrafts(stage.parts)]); // As two gateways would.
+    assert.deepEqual(await names(), ['third', undefined]);
+    const { published, version: then } = await policy.state();
+    assert.deepEqual([published?.by, published?.reason, then], ['operator/paul', 'new year', version + 1]);
+  });
+
+  it('remain a draft if the schedule is cancelled', async () => {
+    await draft('fourth');
+    await schedule(stage.parts.nowMs() + HOUR_MS);
+    await schedule(null);
+    stage.advance(2 * HOUR_MS);
+    await publishDueDrafts(stage.parts);
+    assert.deepEqual(await names(), ['third', 'fourth']);
+  });
+});
+
+describe('with four-eyes approval', () => {
+  before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.by('paul')));
+
+  it('no procedure lets one operator publish rules', async () => {
+    await assert.rejects(publish(), NEEDED);
+    await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
+    await assert.rejects(policy.undo(await now(), stage.by('paul')), NEEDED);
+    assert.deepEqual(await names(), ['third', 'fourth']);
+  });
+
+  it('each of those requests shows the rules before and after', async () => {
+    await awaitReadModels(stage.parts);
+    const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], canViewAll: false });
+    const changes = rows.map(({ about }) => about.change?.match(/^. \w+ rule '\w+'/gm)?.join());
+    const toDraft = "+ New rule 'fourth',- Deleted rule 'third'";
+    assert.deepEqual(changes.slice(1), [toDraft, toDraft]);
+    assert.match(changes[0] ?? '', /^\+ New rule '(?:first|second)',- Deleted rule 'third'$/);
+  });
+
+  it('an approval applies only to the draft that was reviewed', async () => {
+    await draft('fifth');
+    await assert.rejects(publish(), NEEDED);
+    await approveNewest();
+    await draft('changed afterwards');
+    await assert.rejects(publish(), NEEDED);
+    await approveNewest();
+    const saving = draft('at the same moment').catch(() => {});
+    await Promise.all([saving, publish().catch(() => {})]);
+    assert.notEqual((await names())[0], 'at the same moment');
+  });
+
+  it('requests are shown to those who could approve them', async () => {
+    const viewer = { actor: 'operator/carl', acts: ['export-private-key'] as const };
+    assert.deepEqual(await approvals.list({ ...viewer, canViewAll: false }), []);
+    assert.ok((await approvals.list({ ...viewer, canViewAll: true })).every((row) => !row.mayApprove));
+  });
+
+  it('one operator cannot admit a gateway while key exports need approval, but can admit a witness', async () => {
+    for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
+    await approvals.setPolicy(
+      { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
+      stage.by('cli'),
+    );
+    const cluster = { token: async () => assert.fail('the token is made') };
+    const port = clusterService({ ...stage.parts, cluster, others: {} } as never);
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
+    await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
+    await approveNewest();
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), /the token is made/);
+  });
+
+  it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
+    const done: string[] = [];
+    const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
+      act: async ({ act, id }) => void done.push(`${act} ${id}`),
+      actOnMany: async ({ act, ids }) =>
+        ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
+    };
+    const queue = withReleaseApproval(acting as QueueService, stage.parts);
+    const many = (act: 'release' | 'pastRule', ...ids: string[]) =>
+      queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
+    await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));
+    await assert.rejects(many('release', 'a', 'b'), NEEDED);
+    await approveNewest();
+    await assert.rejects(many('pastRule', 'a', 'b'), NEEDED);
+    await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.by('paul')), NEEDED);
+    await many('release', 'b', 'a');
+    assert.deepEqual(done, ['sendBack c', 'release b', 'release a']);
+  });
+});

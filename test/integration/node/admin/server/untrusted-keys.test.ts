@@ -1,0 +1,80 @@
+/**
+ * What the admin API reports about keys and CAs that are stored but not trusted, with a real log and real keys.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+
+const DAY = 86_400_000;
+const PASSWORD = 'a password for the safe';
+let stage: RealParts;
+let certificates: ReturnType<typeof certificatesService>;
+let authorities: ReturnType<typeof authoritiesService>;
+before(async () => {
+  stage = await realParts();
+  certificates = certificatesService(stage.parts);
+  authorities = authoritiesService(stage.parts as never); // Four-eyes approval is not required here, and has its own dependencies.
+  await stage.parts.authority.ensure({ ...stage.by('cli'), reason: '' });
+});
+after(() => stage?.stop());
+
+const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
+const by = () => stage.by('anna');
+
+describe('an external CA', () => {
+  const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });
+  const below = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
+  const take = async (bytes: Uint8Array) => {
+    const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, by());
+    return entries[0]!;
+  };
+  const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
+
+  it('is not trusted merely by being imported, and the import says so', async () => {
+    const [top, next] = [await take(root.certificate.der), await take(below.certificate.der)];
+    const again = await take(root.certificate.der);
+    for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
+    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [false, false]);
+    await certificates.setTrust({ id: top.id!, trust: 'trusted' }, by());
+    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [true, true]);
+  });
+});
+
+describe('a CA that names a trusted CA as its issuer', () => {
+  it('is trusted only if that CA signed it', async () => {
+    const root = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
+    const same = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
+    const claims = makeCertificate({ name: 'Claims', ca: true, issuer: same, ...times });
+    const take = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
+      const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
+      return (await certificates.import(file, by())).entries[0]!.id!;
+    };
+    await certificates.setTrust({ id: await take(root), trust: 'trusted' }, by());
+    assert.equal((await certificates.get(await take(claims)))?.usable, false);
+  });
+});
+
+describe('an internal CA', () => {
+  it('cannot be revoked while it issues certificates', async () => {
+    const issuing = (await authorities.list()).find(({ issues }) => issues.includes('people'))!;
+    const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, by());
+    await assert.rejects(revoke(), /Create its successor/);
+    await authorities.createIssuing({ purpose: 'people' }, by());
+    await revoke();
+  });
+
+  it('cannot be created while the root key is offline, and the error says what to do', async () => {
+    const { rootKey } = stage.parts.authority;
+    const meta = { ...by(), reason: 'for the safe' };
+    const saved = await rootKey.save(PASSWORD, meta);
+    const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);
+    await rootKey.remove({ p12: bytes, password: PASSWORD }, { ...by(), reason: 'it is there' });
+    const create = () => authorities.createIssuing({ purpose: 'people' }, by());
+    await assert.rejects(create(), /is offline. Load it/);
+  });
+});

@@ -1,0 +1,148 @@
+/**
+ * The life cycle of a certificate, on a fake clock: issued with the first message, used, renewed, superseded and
+ * revoked. OpenSSL plays the external user, who encrypts to it and checks its revocation status. Whatever was encrypted
+ * to it stays readable.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { toBuffer } from '#node/formats/crypto/cms/content.ts';
+import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
+import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { opensslVerdict, pem } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const alice = 'alice@one.example.org';
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-life-'));
+const models = new ReadModels();
+let gateway: ScratchGateway;
+let first: X509Certificate;
+let second: X509Certificate;
+let oldMail: Buffer;
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().ensure(meta()); // As on the first start.
+});
+after(async () => {
+  await gateway?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
+
+/** As each signed message requests it; she signs with the one that is recorded. */
+async function certificateAt(atMs: number): Promise<X509Certificate> {
+  const done = await ca().enrol({ address: alice, name: 'Alice', atFirstNeed: true }, meta({ atMs }));
+  assert.equal(done.kind, 'done');
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+  const { sha256 } = models.certificates.get(
+    currentSmimeKeys(models, alice, atMs, 0)!.signature.certificate,
+  )!.facts;
+  assert.equal(done.kind === 'done' && done.smime.signature.certificate, sha256);
+  return readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
+}
+
+function encrypted(to: X509Certificate, text: string): Buffer {
+  const file = join(folder, `${to.sha256}.pem`);
+  writeFileSync(file, pem(to.der));
+  const input = `Content-Type: text/plain\r\n\r\n${text}\r\n`;
+  return execFileSync('openssl', ['cms', '-encrypt', '-binary', '-aes256', '-outform', 'DER', file], {
+    input,
+  });
+}
+
+/** Decrypts with every key that the gateway may use for her mail. */
+async function read(cms: Buffer): Promise<string> {
+  const report = await openEnvelope({
+    cms: () => [cms],
+    keys: listDecryptionCertificates(models, alice).map(({ keyId, certificate }) => {
+      return { keyId, certificate: readCertificate(certificate) };
+    }),
+    port: gateway.ports.keys,
+    weakCiphers: [],
+  });
+  assert.equal(report.outcome, 'opened');
+  return toBuffer(report.content!).toString();
+}
+
+/** The verdict of an external user who trusts the root and has the issuer's CRL. */
+async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
+  const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
+  const root = (await readCa(gateway.ports))!;
+  return opensslVerdict({
+    leaf,
+    roots: [root.certificate],
+    others: [issuer.certificate],
+    crl: latestCrl(issuer.state)!,
+    atMs,
+  });
+}
+
+describe('the life cycle of a certificate', () => {
+  it('begins with the first message', async () => {
+    first = await certificateAt(AT);
+    assert.deepEqual([first.notBeforeMs <= AT, first.notAfterMs > AT + 700 * DAY], [true, true]);
+    assert.equal(await verdict(first, AT), 'OK');
+    oldMail = encrypted(first, 'the first letter');
+    assert.match(await read(oldMail), /the first letter/);
+  });
+
+  it('continues with each message, without a new certificate', async () => {
+    assert.equal((await certificateAt(AT + 300 * DAY)).sha256, first.sha256);
+  });
+
+  it('passes to the next certificate a month before expiry', async () => {
+    const atMs = first.notAfterMs - 20 * DAY;
+    second = await certificateAt(atMs);
+    assert.notEqual(second.sha256, first.sha256);
+    await ca().ensureCrl(meta({ atMs }));
+    assert.deepEqual([await verdict(first, atMs), await verdict(second, atMs)], ['OK', 'OK']);
+  });
+
+  it('ends at once on revocation, which external users see, and the next message has a new certificate', async () => {
+    const atMs = second.notBeforeMs + 100 * DAY;
+    await ca().revoke(second.sha256, 'keyCompromise', meta({ atMs }));
+    assert.match(await verdict(second, atMs), /certificate revoked/);
+    const third = await certificateAt(atMs);
+    assert.notEqual(third.sha256, second.sha256);
+    assert.equal(await verdict(third, atMs), 'OK');
+  });
+
+  it('ends when its CA is revoked, and the next message has a certificate from the next CA', async () => {
+    const atMs = second.notBeforeMs + 200 * DAY;
+    const old = await certificateAt(atMs);
+    const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
+    await ca().createIssuing('people', meta({ atMs }));
+    assert.equal((await certificateAt(atMs)).sha256, old.sha256);
+    await ca().revoke(issuer.facts.sha256, 'cACompromise', meta({ atMs }));
+    const next = await certificateAt(atMs);
+    assert.notEqual(next.issuer.key, old.issuer.key);
+    assert.equal(await verdict(next, atMs), 'OK');
+    assert.equal((await certificateAt(atMs)).sha256, next.sha256, 'and keeps it');
+  });
+
+  it('leaves what was encrypted to it readable, two years later', async () => {
+    await certificateAt(first.notAfterMs + 730 * DAY);
+    assert.match(await read(oldMail), /the first letter/);
+    assert.match(await read(encrypted(second, 'late')), /late/);
+  });
+});

@@ -1,0 +1,143 @@
+/**
+ * If their profile requires it, users get additional certificates with ML-KEM and ML-DSA keys.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import {
+  type CertificateProfile,
+  certificateProfileDecider,
+  profileStream,
+} from '#domain/pki/certificates/certificate-profile.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { findIssuingCa } from '#node/pki/ca/own-ca.ts';
+import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const alice = 'alice@example.org';
+const models = new ReadModels();
+let gateway: ScratchGateway;
+
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
+async function catchUp(): Promise<void> {
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+}
+async function setProfile(postQuantum: CertificateProfile['postQuantum']): Promise<void> {
+  const profile = { validityDays: 730, key: 'p-256', certificates: 'two', organization: null } as const;
+  const command = {
+    type: 'SetCertificateProfile',
+    domain: 'example.org',
+    profile: { ...profile, postQuantum },
+    at: AT,
+  } as const;
+  const stream = profileStream('example.org');
+  await execute(gateway.ports.ledger, certificateProfileDecider, stream, command, meta());
+}
+const renew = (day: number) =>
+  renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
+    assert.fail(address + reason),
+  );
+const smimeOf = (address: string) =>
+  models.users.findEnrolled(address)?.smime ?? assert.fail('no certificates');
+const certificateOf = (sha256: string): X509Certificate =>
+  readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
+const typesOf = (address: string) =>
+  (smimeOf(address).postQuantum ?? []).map(
+    ({ certificate }) => certificateOf(certificate).publicKey?.asymmetricKeyType,
+  );
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().enrol({ address: alice, name: '' }, meta());
+  await catchUp();
+});
+after(() => gateway?.stop());
+
+describe('post-quantum certificates', () => {
+  it('are not issued unless a profile requires them', async () => {
+    assert.equal(await renew(1), 0);
+    assert.deepEqual(typesOf(alice), []);
+  });
+
+  it('are added for users who have other certificates, which stay unchanged', async () => {
+    const { signature, encryption } = smimeOf(alice);
+    await setProfile('ml-kem-768');
+    assert.equal(await renew(1), 1);
+    await catchUp();
+    assert.deepEqual(typesOf(alice), ['ml-kem-768']);
+    await setProfile('ml-kem-1024+ml-dsa-87');
+    assert.equal(await renew(2), 1);
+    await catchUp();
+    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.equal(await renew(2), 0);
+    const { postQuantum: _, ...others } = smimeOf(alice);
+    assert.deepEqual({ ...others, notAfter: 0 }, { signature, encryption, notAfter: 0 });
+    assert.deepEqual(currentSmimeKeys(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
+  });
+
+  it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {
+    const before = smimeOf(alice).postQuantum!;
+    const [opens, signs] = before.map(({ certificate }) => certificateOf(certificate));
+    assert.deepEqual([...opens!.extensions.keyUsage!], ['keyEncipherment']);
+    assert.deepEqual([...signs!.extensions.keyUsage!], ['digitalSignature']);
+    assert.equal(await renew(710), 1);
+    await catchUp();
+    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    for (const { keyId } of before) assert.equal(models.ownKeys.get(keyId)?.status, 'retired');
+  });
+
+  it('appear on the CRL when they are revoked, and are replaced', async () => {
+    const { signature, postQuantum } = smimeOf(alice);
+    const { certificate } = postQuantum![0]!;
+    const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
+    assert.equal(done.kind, 'done');
+    const { state } = (await findIssuingCa(gateway.ports, 'people'))!;
+    assert.equal(state.revoked?.line.serial, certificateOf(certificate).serial);
+    await catchUp();
+    assert.equal(await renew(712), 1);
+    await catchUp();
+    assert.deepEqual(typesOf(alice), ['ml-kem-1024', 'ml-dsa-87']);
+    assert.notEqual(smimeOf(alice).postQuantum![0]!.certificate, certificate);
+    assert.deepEqual(smimeOf(alice).signature, signature);
+  });
+
+  it('can be exported with their keys for another program', async () => {
+    const { keys } = gateway.ports;
+    const exported = smimeOf(alice).postQuantum!.map(({ keyId, certificate }) => ({
+      keyId,
+      certificates: [certificateOf(certificate).der],
+      friendlyName: alice,
+    }));
+    const p12 = await keys.exportPkcs12({ keys: exported, authorities: [], password: 'for the test' });
+    const listing = await keys.listPkcs12({ p12, password: 'for the test' });
+    assert.deepEqual(
+      listing.keys.map(({ problem }) => problem),
+      [null, null],
+    );
+    const eventRef = { stream: `key/${randomUUID()}`, version: 1, kind: 'KeyImported' };
+    const back = await keys.importPkcs12({
+      p12,
+      password: 'for the test',
+      subject: 'person/x@y.example',
+      eventRef,
+    });
+    assert.deepEqual(
+      Buffer.from(back.publicKey),
+      Buffer.from(certificateOf(smimeOf(alice).postQuantum![0]!.certificate).spki),
+    );
+  });
+});

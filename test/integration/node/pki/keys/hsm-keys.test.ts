@@ -1,0 +1,248 @@
+/**
+ * Keys in an HSM: used locally or through another gateway, and what happens while no gateway can reach them.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { constants, createPublicKey, type KeyObject, publicEncrypt, randomBytes, verify } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import type { HsmKeyUris } from '#domain/pki/keys/key-record.ts';
+import { candidateGateways, hsmKeyRoute, requestHsmOperation } from '#node/cluster/peer/hsm-key-route.ts';
+import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
+import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
+import type { GeneratedHsmKey } from '#node/pki/keys/port.ts';
+import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
+import {
+  keyEventRef,
+  memoryLedger,
+  type RunningKeys,
+  recordResidentKey,
+  runningKeys,
+} from '../../../../support/node/pki/keys/running-keys.ts';
+import { scratchAuthority } from '../../cluster/peer/scratch-ca.ts';
+import { moduleInMemory } from './module-in-memory.ts';
+
+const PKCS1: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
+const TBS = Buffer.from('to be signed');
+const module = moduleInMemory('1');
+const ledger = memoryLedger();
+/** Without a module. */
+const otherLedger = memoryLedger('gateway-2', ledger.events);
+let here: RunningKeys;
+let there: RunningKeys;
+let made: GeneratedHsmKey;
+let publicKey: KeyObject;
+const ends: (() => unknown)[] = [];
+
+before(async () => {
+  here = await runningKeys(ledger, module);
+  there = await runningKeys(otherLedger);
+  const eventRef = keyEventRef('resident');
+  made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+  publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
+  // Even before it is recorded, because its certificate is created first.
+  await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
+  recordResidentKey(ledger, eventRef, made);
+  await here.restart();
+});
+after(async () => {
+  for (const end of ends) await end();
+  await here.stop();
+  await there.stop();
+});
+
+const signedBy = async ({ keys }: RunningKeys): Promise<boolean> =>
+  verify('sha256', TBS, publicKey, await keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS }));
+
+async function opens({ keys }: RunningKeys): Promise<void> {
+  const key = randomBytes(32);
+  const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
+  const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
+  assert.deepEqual(Buffer.from(await keys.unwrapRsa({ ...request, ciphertext })), key);
+  // Bad padding, a wrong length, a number beyond the modulus: each yields random bytes, and no error.
+  for (const wrong of [randomBytes(256).fill(0, 0, 1), Buffer.alloc(300, 7), Buffer.alloc(256, 255)]) {
+    const [first, second] = await Promise.all(
+      [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: wrong })),
+    );
+    assert.equal(first?.length, 32);
+    assert.notDeepEqual(first, second);
+  }
+}
+
+describe('a key in an HSM', () => {
+  it('signs and decrypts like any other, also after a restart', async () => {
+    assert.equal(await signedBy(here), true);
+    await opens(here);
+  });
+
+  it('is never exported, and makes no weak signature', async () => {
+    const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
+    await assert.rejects(here.keys.exportPkcs12({ keys, authorities: [], password: 'a' }), {
+      code: 'key-stays',
+    });
+    const scheme = { scheme: 'rsa-pkcs1', hash: 'sha1' } as const;
+    await assert.rejects(here.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), { code: 'wrong-key-type' });
+  });
+
+  it('is waited for while the module is unavailable, and no other key signs instead', async () => {
+    module.isDelayed = true;
+    await assert.rejects(signedBy(here), { code: 'unavailable' });
+    const eventRef = keyEventRef('another');
+    const { secret } = await here.keys.generate({
+      algorithm: { type: 'ed25519' },
+      subject: 'person/b@example.org',
+      eventRef,
+    });
+    assert.ok(secret); // Operations that need no module continue.
+    module.isDelayed = false;
+    assert.equal(await signedBy(here), true);
+  });
+
+  it('signs nothing with another key that the module has under its name', async () => {
+    const eventRef = keyEventRef('restored');
+    const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
+    recordResidentKey(ledger, eventRef, { ...other, uri: made.uri });
+    await here.restart();
+    const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
+    await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
+  });
+
+  it('is found when the token of a lost gateway is moved to this one', async () => {
+    const eventRef = keyEventRef('moved');
+    const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, eventRef });
+    recordResidentKey(ledger, eventRef, { ...moved, gateway: 'gateway-gone' });
+    await here.restart();
+    const request = { keyId: 'moved', scheme: { scheme: 'ed25519' }, tbs: TBS } as const;
+    assert.equal((await here.keys.sign(request)).length, 64);
+  });
+
+  it('cannot be used by a standalone gateway that cannot reach it', async () => {
+    await assert.rejects(signedBy(there), { code: 'unavailable' });
+  });
+});
+
+describe('a gateway whose module has the key but lacks the mechanism', () => {
+  it('asks another gateway that has the key', async () => {
+    const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
+    const opened = randomBytes(32);
+    const resident = new HsmKeys({ node: 'gateway-1', hsm, forward: async () => opened });
+    const transport = { scheme: 'rsa-pkcs1' } as const;
+    const operation = {
+      do: 'unwrapRsa',
+      keyId: 'resident',
+      transport,
+      ciphertext: TBS,
+      lengthBytes: 32,
+    } as const;
+    const use = (residence: HsmKeyUris) =>
+      resident.use(createHsmKeyRef('resident', made.publicKey, residence), operation);
+    assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
+    await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
+  });
+});
+
+describe('a cluster gateway that cannot reach the key', () => {
+  let server: PeerServer;
+  let client: PeerClient;
+  let route: ClosableRoute;
+
+  before(async () => {
+    const authority = await scratchAuthority();
+    const tls = await authority.tlsOf('gateway-1', ['127.0.0.1']);
+    route = hsmKeyRoute(here.layout);
+    server = await startPeerServer({
+      address: '127.0.0.1',
+      port: 0,
+      tls: () => tls,
+      formerCertificates: () => new Map(),
+      routes: [route.route],
+      isMember: (node) => node === 'gateway-2',
+      log: pino({ level: 'silent' }),
+    });
+    const own = await authority.tlsOf('gateway-2');
+    client = createPeerClient({ tls: () => own, resolveAddress: () => `127.0.0.1:${server.port}` });
+    there.joinCluster();
+    const others = await startIpcServer(there.layout.peerRequestSocket, {
+      calls: { residentKey: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked) },
+      onFault: assert.fail,
+    });
+    ends.push(
+      () => others.close(),
+      () => client.close(),
+      () => server.close(),
+      () => route.close(),
+    );
+  });
+
+  it('has the operation done by a gateway that can, where it is counted', async () => {
+    assert.equal(await signedBy(there), true);
+    await opens(there);
+    const operations = 9; // Including the earlier attempt that found nobody.
+    assert.deepEqual(await there.keys.hsmKeyUsage({}), { forwarded: { operations, failed: 1 }, asked: [] });
+    const { asked } = await here.keys.hsmKeyUsage({});
+    assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
+  });
+
+  it('also has keys generated there', async () => {
+    const eventRef = keyEventRef('made-there');
+    const { gateway, uri } = await there.keys.generateInHsm({
+      algorithm: { type: 'ec', curve: 'P-256' },
+      eventRef,
+    });
+    assert.deepEqual({ gateway, uri }, { gateway: 'gateway-1', uri: 'pkcs11:serial=1;id=made-there' });
+  });
+
+  it('cannot forward an operation with a key that is sealed in the log', async () => {
+    const eventRef = keyEventRef('sealed');
+    await here.keys.generate({
+      algorithm: { type: 'rsa', bits: 2048 },
+      subject: 'person/c@example.org',
+      eventRef,
+    });
+    const operation = { do: 'sign', keyId: 'sealed', scheme: PKCS1, tbs: TBS } as const;
+    await assert.rejects(requestHsmOperation(client, ['gateway-1'], { gateways: null, operation }), {
+      code: 'unavailable',
+    });
+  });
+
+  it('asks running gateways first, and never a witness or a removed gateway', async () => {
+    const members = [
+      { node: 'dead', role: 'voter', alive: false },
+      { node: 'gateway-2', role: 'voter', alive: true },
+      { node: 'witness', role: 'witness', alive: true },
+      { node: 'running', role: 'voter', alive: true },
+    ] as const;
+    assert.deepEqual(candidateGateways({ self: 'gateway-2', members }), ['running', 'dead']);
+    const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
+    await assert.rejects(requestHsmOperation(client, ['running'], { gateways: ['gateway-1'], operation }), {
+      message: /no gateway has a token with it$/,
+    });
+  });
+
+  it('asks the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
+    const lacks = { status: 409, body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}') };
+    const request: PeerClient['request'] = (node, asked) =>
+      node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, asked);
+    const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
+    const ask = (...members: string[]) =>
+      requestHsmOperation({ request }, members, { gateways: null, operation });
+    await assert.doesNotReject(ask('lacking', 'gateway-1'));
+    await assert.rejects(ask('lacking'), { code: 'wrong-key-type' });
+    module.isDelayed = true;
+    await assert.rejects(ask('lacking', 'gateway-1'), { code: 'unavailable' });
+    module.isDelayed = false;
+  });
+
+  it('waits while the remote module is unavailable', async () => {
+    module.isDelayed = true;
+    await assert.rejects(signedBy(there), { code: 'unavailable' });
+    module.isDelayed = false;
+    assert.equal(await signedBy(there), true);
+  });
+});

@@ -1,0 +1,81 @@
+/** CRLs that certificates locate in a directory: partitioned, delta and indirect. The process queries OpenLDAP. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { createValidateClient, type ValidateClient } from '#node/pki/revocation/client.ts';
+import { LDAP_BASE, type Slapd, startSlapd } from '../../../../support/gateway/slapd.ts';
+import {
+  DAY,
+  makeCertificate,
+  root,
+  type TestCertificate,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import {
+  type CrlShape,
+  distributionPoints,
+  makeCrl,
+  type PointShape,
+} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { type ValidateStage, validateStage } from './validate-stage.ts';
+
+const nowMs = Math.floor(Date.now() / 1000) * 1000;
+const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
+const ca = root({ name: 'Directory CA', ...valid });
+const signer = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'], ...valid });
+let stage: ValidateStage;
+let slapd: Slapd;
+let client: ValidateClient;
+
+before(async () => {
+  [slapd, stage] = await Promise.all([startSlapd(), validateStage()]);
+  client = createValidateClient(stage.layout);
+});
+after(async () => {
+  client?.close();
+  await stage?.stop();
+  await slapd?.stop();
+});
+
+const at = (name: string, attribute = 'certificateRevocationList'): string =>
+  `${slapd.url}/cn=${name},${LDAP_BASE}?${attribute};binary?base?(objectClass=cRLDistributionPoint)`;
+
+function publish(name: string, shape: CrlShape, by = ca, attribute = 'certificateRevocationList'): void {
+  const list = Buffer.from(makeCrl(by, { thisUpdateMs: nowMs - DAY, ...shape })).toString('base64');
+  const entry = ['objectClass: cRLDistributionPoint', `cn: ${name}`, `${attribute};binary:: ${list}`];
+  slapd.add([`dn: cn=${name},${LDAP_BASE}`, ...entry, ''].join('\n'));
+}
+
+const naming = (point: PointShape): TestCertificate =>
+  userCertificate(ca, { more: [distributionPoints(point)], ...valid });
+
+async function statusOf({ certificate }: TestCertificate): Promise<string | undefined> {
+  const path = [certificate.der, ca.certificate.der];
+  const question = { path, others: [signer.certificate.der], timeoutMs: 10_000 };
+  return (await client.statusOf(question))[0]?.kind;
+}
+
+it('a partitioned CRL', async () => {
+  const [ann, ben] = [naming({ at: at('Part 1') }), naming({ at: at('Part 2') })];
+  publish('Part 1', { at: at('Part 1') });
+  publish('Part 2', { at: at('Part 2'), revoked: [ben.certificate] });
+  assert.equal(await statusOf(ann), 'good');
+  assert.equal(await statusOf(ben), 'revoked');
+  assert.equal(await statusOf(naming({ at: at('Part 3') })), 'unknown');
+});
+
+it('a CRL and its delta', async () => {
+  const [cyd, dan] = [naming({ at: at('Whole') }), naming({ at: at('Whole') })];
+  publish('Whole', { number: 5, deltaAt: at('Changes', 'deltaRevocationList') });
+  const changes = { number: 6, changesSince: 5, revoked: [dan.certificate] };
+  publish('Changes', changes, ca, 'deltaRevocationList');
+  assert.equal(await statusOf(cyd), 'good');
+  assert.equal(await statusOf(dan), 'revoked');
+});
+
+it('an indirect CRL for several CAs', async () => {
+  const point = { at: at('All'), crlIssuer: signer.certificate };
+  const [eve, fay] = [naming(point), naming(point)];
+  publish('All', { indirect: true, revoked: [fay.certificate] }, signer);
+  assert.equal(await statusOf(eve), 'good');
+  assert.equal(await statusOf(fay), 'revoked');
+});

@@ -1,0 +1,251 @@
+/**
+ * Only the connection can prove that a client is internal. Each external route into a running gateway is tested for
+ * obtaining a company signature, a decryption or a relay. An authenticated device gets its mail signed and encrypted.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import type { DevicesState } from '#node/admin/features/mail/devices/devices-service.ts';
+import { freePort } from '../../support/free-port.ts';
+import { until } from '../../support/gateway/until.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
+import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-ca.ts';
+import { PROGRAM } from '../../support/program.ts';
+import { untilStartTls } from './starttls-ready.ts';
+import { alice, bob, carol, type ThreatStage, threatStage } from './threat-stage.ts';
+
+const SCANNER = 'scanner@example.org';
+const WITHIN_MS = 20_000;
+
+describe('from outside', () => {
+  let stage: ThreatStage;
+  let stranger: TlsCa;
+  let company: TlsCa;
+  let port: number;
+  let password = '';
+  const sealgate = async (...words: string[]): Promise<string> => {
+    const all = [PROGRAM, ...words, '--config', stage.gateway.settingsFile];
+    return (await promisify(execFile)(process.execPath, all, { timeout: 60_000 })).stdout;
+  };
+  before(async () => {
+    port = await freePort();
+    stage = await threatStage({ receive: { submission: { address: '127.0.0.1', port, tlsPort: 'none' } } });
+    await untilStartTls(stage.gateway);
+    stranger = tlsCa('Stranger');
+    const added = await sealgate('devices', 'add', 'scanner', '--senders', SCANNER);
+    password = /^password {2}(\S+)/m.exec(added)?.[1] ?? '';
+    assert.match(password, /^[a-z0-9-]{24}$/);
+    await sealgate('devices', 'add', 'ended', '--senders', SCANNER, '--until', '2020-01-01');
+    await sealgate('devices', 'add', 'branch', '--senders', '*');
+    company = tlsCa('Company');
+    const root = join(stranger.folder, 'company.pem');
+    writeFileSync(root, company.root);
+    await sealgate('devices', 'trust', 'branch', '--host', 'mail.branch.example.org', '--authority', root);
+    await sealgate('devices', 'certificate', 'branch', '--out', join(stranger.folder, 'branch.pem'));
+  });
+  after(async () => {
+    await stage?.remove();
+    stranger?.remove();
+    company?.remove();
+  });
+
+  async function encrypted(
+    at: number,
+    identity: { cert?: string; key?: string } = {},
+  ): Promise<RawSmtpClient> {
+    const smtp = await RawSmtpClient.greeted(at);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls(identity);
+    await smtp.says('EHLO client.example', 250);
+    return smtp;
+  }
+  const token = (name: string, secret = password): string =>
+    Buffer.from(`\0${name}\0${secret}`).toString('base64');
+  /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
+  async function getsNothing(smtp: RawSmtpClient): Promise<void> {
+    smtp.raw(`MAIL FROM:<${alice}>\r\n`);
+    const answer = await smtp.answer();
+    if (answer?.code === 250) await smtp.says(`RCPT TO:<${bob}>`, '550 5.7.1');
+    else assert.ok(answer === null || [530, 550].includes(answer.code), answer?.lines.join());
+    smtp.close();
+  }
+
+  it('a forged sender cannot relay', async () => {
+    await getsNothing(await RawSmtpClient.greeted(stage.gateway.outsidePort));
+    await getsNothing(await encrypted(stage.gateway.outsidePort));
+  });
+
+  it('forged header fields do not make a message internal', async () => {
+    const fields = [
+      'Received: from scanner (10.0.0.9) by gateway.example.org with ESMTPSA id x; Mon, 23 Nov 2026 10:00:00 +0000',
+      'Authentication-Results: gateway.example.org; auth=pass smtp.auth=scanner; dkim=pass header.d=example.org',
+      'X-MS-Exchange-Organization-AuthAs: Internal',
+      'X-Originating-IP: 127.0.0.1',
+      `Sender: ${alice}`,
+      `From: Alice <${alice}>`,
+    ];
+    const mail = await stage.incoming({
+      id: 'forged-fields',
+      from: alice,
+      to: carol,
+      fields: `${fields.join('\r\n')}\r\n`,
+      entity: 'Content-Type: text/plain\r\n\r\nPay this.\r\n',
+    });
+    assert.doesNotMatch(mail.raw.toString('latin1'), /smime\.p7s|pkcs7-signature/);
+  });
+
+  it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
+    const plain = await RawSmtpClient.greeted(port);
+    await plain.says(`AUTH PLAIN ${token('scanner')}`, 538);
+    await getsNothing(plain);
+    for (const credentials of [
+      token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
+      token('ended'),
+      token('nobody'),
+    ]) {
+      const smtp = await encrypted(port);
+      await smtp.says(`AUTH PLAIN ${credentials}`, 535);
+      await getsNothing(smtp);
+    }
+    const outside = await encrypted(stage.gateway.outsidePort);
+    await outside.says(`AUTH PLAIN ${token('scanner')}`, 500);
+    await getsNothing(outside);
+  });
+
+  it('an account cannot send as anyone else, whatever the From field says', async () => {
+    const smtp = await encrypted(port);
+    await smtp.says(`AUTH PLAIN ${token('scanner')}`, 235);
+    await smtp.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
+    await smtp.envelope(SCANNER, bob);
+    await smtp.says(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
+    smtp.close();
+  });
+
+  it("a certificate with a relay's name from another CA does not authenticate", async () => {
+    const [cert = ''] = /-----BEGIN CERT[\s\S]+?END CERTIFICATE-----/.exec(branchFile()) ?? [];
+    assert.notEqual(cert, '');
+    await getsNothing(
+      await encrypted(stage.gateway.outsidePort, stranger.issue(['mail.branch.example.org'])),
+    );
+  });
+
+  it('XCLIENT and XFORWARD from an untrusted client have no effect', async () => {
+    for (const command of [`XCLIENT ADDR=127.0.0.1 LOGIN=scanner`, 'XFORWARD ADDR=127.0.0.1']) {
+      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      smtp.raw(`${command}\r\n`);
+      assert.ok(((await smtp.answer())?.code ?? 500) >= 500);
+      await getsNothing(smtp);
+    }
+  });
+
+  const branchFile = (): string => readFileSync(join(stranger.folder, 'branch.pem'), 'utf8');
+
+  it('a device that authenticates by password or certificate gets its mail encrypted', async () => {
+    const signedIn = await encrypted(port);
+    await signedIn.says(`AUTH PLAIN ${token('scanner')}`, 235);
+    const identity = { cert: branchFile(), key: branchFile() };
+    const sessions: [string, RawSmtpClient][] = [
+      ['scan', signedIn],
+      ['relay', await encrypted(stage.gateway.outsidePort, identity)],
+      ['named', await encrypted(stage.gateway.outsidePort, company.issue(['mail.branch.example.org']))],
+    ];
+    for (const [subject, smtp] of sessions) {
+      await smtp.envelope(SCANNER, bob);
+      await smtp.says(`From: ${SCANNER}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\npage 1\r\n.`, 250);
+      smtp.close();
+      const mail = await stage.gateway.arrival(bob, ({ raw }) => raw.includes(`Subject: ${subject}`));
+      assert.match(mail.raw.toString('latin1'), /smime-type="?enveloped-data/);
+    }
+    let state: DevicesState | null = null;
+    const isReported = async (): Promise<boolean> => {
+      state = await stage.gateway.admin.query<DevicesState>('devices.list');
+      return state.devices.some(({ last }) => last?.by === 'certificate');
+    };
+    await until(isReported, WITHIN_MS, () => JSON.stringify(state));
+    assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
+  });
+
+  it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
+    const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
+      const smtp = await encrypted(stage.gateway.outsidePort, identity);
+      await smtp.says(`MAIL FROM:<${SCANNER}>`, 250);
+      smtp.raw(`RCPT TO:<${bob}>\r\n`);
+      const answer = await smtp.answer();
+      smtp.close();
+      return answer?.code === 250;
+    };
+    const stolen = { cert: branchFile(), key: branchFile() };
+    const sha256 = new X509Certificate(stolen.cert).fingerprint256;
+    assert.ok(await relays(stolen));
+    await sealgate(
+      'devices',
+      'distrust',
+      'branch',
+      '--certificate',
+      sha256.slice(0, 11),
+      '--reason',
+      'stolen',
+    );
+    await until(
+      async () => !(await relays(stolen)),
+      WITHIN_MS,
+      () => 'a stolen key relays',
+    );
+
+    const next = join(stranger.folder, 'next.pem');
+    await sealgate('devices', 'certificate', 'branch', '--out', next);
+    const renewed = { cert: readFileSync(next, 'utf8'), key: readFileSync(next, 'utf8') };
+    await until(
+      () => relays(renewed),
+      WITHIN_MS,
+      () => 'the next certificate does not count',
+    );
+    const id = `smime/${new X509Certificate(renewed.cert).fingerprint256.replaceAll(':', '').toLowerCase()}`;
+    await stage.gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
+    await until(
+      async () => !(await relays(renewed)),
+      WITHIN_MS,
+      () => 'a revoked certificate relays',
+    );
+
+    const host = 'mail.branch.example.org';
+    const named = company.issue([host]);
+    assert.ok(await relays(named));
+    await sealgate('devices', 'trust', 'branch', '--host', host); // The same applies to a public CA.
+    await sealgate('devices', 'distrust', 'branch', '--host', host, '--reason', 'stolen');
+    await until(
+      async () => !(await relays(named)),
+      WITHIN_MS,
+      () => 'a host name that is not trusted relays',
+    );
+
+    const before = password;
+    const changed = await sealgate('devices', 'password', 'scanner', '--old-for', '1');
+    const now = /^password {2}(\S+)/m.exec(changed)?.[1] ?? '';
+    const signsIn = async (secret: string): Promise<boolean> => {
+      const smtp = await encrypted(port);
+      smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
+      const answer = await smtp.answer();
+      smtp.close();
+      return answer?.code === 235;
+    };
+    await until(
+      () => signsIn(now),
+      WITHIN_MS,
+      () => 'the new password does not count',
+    );
+    assert.ok(await signsIn(before));
+    await sealgate('devices', 'distrust', 'scanner', '--password', '--reason', 'lost');
+    await until(
+      async () => !(await signsIn(now)),
+      WITHIN_MS,
+      () => 'a dropped password counts',
+    );
+  });
+});

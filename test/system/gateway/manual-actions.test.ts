@@ -1,0 +1,240 @@
+/**
+ * Manual actions on waiting messages: they take the IDs that administrators see, are recorded with the actor and
+ * reason, and appear in the trace. Releasing a quarantined message skips only the rule that quarantined it.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { freePort } from '../../support/free-port.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
+
+const WAIT_MS = 60_000;
+const ann = 'ann@example.org';
+let gateway: Gateway;
+
+const clear = (deliverTo?: string) => ({
+  actions: [{ do: 'nothing' as const }],
+  ...(deliverTo !== undefined && { deliverTo }),
+});
+const RULE_SET: RuleSet = {
+  version: 1,
+  commands: {},
+  rules: [
+    { name: 'boss reads it', when: { recipient: 'held*@*' }, passes: [{ actions: [{ do: 'hold' }] }] },
+    {
+      name: 'lawyer reads it',
+      when: { recipient: 'heldtwice@*' },
+      passes: [{ actions: [{ do: 'hold', reason: 'for the lawyer' }] }],
+    },
+    { name: 'two copies', when: { recipient: 'two@*' }, passes: [clear(), clear('copy@down.example')] },
+    {
+      name: 'encrypt',
+      when: { recipient: 'heldsecret@*' },
+      passes: [{ actions: [{ do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'copied' }] }],
+    },
+    { name: 'rest', when: { not: { recipient: 'heldlast@*' } }, passes: [clear()] },
+  ],
+};
+
+before(async () => {
+  const port = await freePort(); // Nothing listens on this port.
+  gateway = await runGateway({
+    send: { routes: [{ domain: 'down.example', host: '127.0.0.1', port, tls: 'none' }] },
+  });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  const { version } = await gateway.admin.query<{ version: number }>('policy.state');
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
+});
+after(() => gateway?.remove());
+
+const sealgate = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
+const done = async (...words: string[]): Promise<string> => {
+  const end = await sealgate(...words);
+  assert.equal(end.code, 0, end.err);
+  return end.out;
+};
+const send = (to: string): Promise<string> =>
+  submit(gateway.insidePort, {
+    from: ann,
+    to: [to],
+    mail: `From: ${ann}\r\nTo: ${to}\r\nSubject: x\r\n\r\nhello\r\n`,
+  });
+const story = async (id: string): Promise<NonNullable<MessageTraceResult['mail']>> => {
+  const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id });
+  assert.ok(mail, id);
+  return mail;
+};
+async function found<T>(ask: () => Promise<T | undefined>): Promise<T> {
+  let last: T | undefined;
+  const isThere = async (): Promise<boolean> => {
+    last = await ask();
+    return last !== undefined;
+  };
+  await until(isThere, WAIT_MS, () => gateway.output());
+  return last as T;
+}
+const queued = (to: string): Promise<QueueRow> =>
+  found(async () =>
+    (await gateway.admin.query<QueueRow[]>('queue.list')).find(
+      (row) => !row.isUnprocessed && row.recipients.includes(to),
+    ),
+  );
+const waitForQuarantined = (to: string, reason = ''): Promise<QuarantineRow> =>
+  found(async () =>
+    (await gateway.admin.query<QuarantineRow[]>('queue.held')).find(
+      (row) => row.recipients.includes(to) && row.reason.includes(reason),
+    ),
+  );
+const becomes = (id: string, state: string): Promise<void> =>
+  until(
+    async () =>
+      (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id })).mail?.state === state,
+    WAIT_MS,
+    () => `not ${state}`,
+  );
+const events = async (search: string): Promise<readonly AuditRow[]> =>
+  (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { search })).rows;
+
+describe('a queued message', () => {
+  it('is held, resumed and deleted by its trace ID, and the actor and reason are shown and recorded', async () => {
+    await send('carol@down.example');
+    const { spoolId, queueId } = await queued('carol@down.example');
+    await done('queue', 'stop', spoolId, '--reason', 'wrong price');
+    await becomes(spoolId, 'held');
+    // A prefix that is long enough to be unique.
+    await done('queue', 'retry', spoolId.slice(0, -6), '--reason', 'price was right');
+    await becomes(spoolId, 'sending');
+    await done('queue', 'stop', spoolId, '--reason', 'wrong price');
+    await becomes(spoolId, 'held');
+    await done('queue', 'resume', spoolId, '--reason', 'price was right');
+    await becomes(spoolId, 'sending');
+    await done('queue', 'delete', spoolId.split('.').at(-1) ?? '', '--reason', 'sent by accident');
+    await becomes(spoolId, 'deleted');
+    const trace = await done('trace', queueId);
+    assert.match(trace, /put on hold by the command line: wrong price[\s\S]*resumed by .*: price was right/);
+    assert.match(trace, /deleted by the command line: sent by accident/);
+    const kinds = ['QueuedMailStopped', 'QueuedMailRetried', 'QueuedMailDeleted'];
+    const reasons = ['wrong price', 'price was right', 'sent by accident'];
+    for (const [n, kind] of kinds.entries()) {
+      const [event] = await events(kind);
+      assert.equal(event?.reason, reasons[n]);
+      assert.match(event?.actor ?? '', /^cli/);
+    }
+    assert.equal(gateway.delivered.length, 0);
+  });
+
+  it('is left alone if the ID is ambiguous, and the candidates are listed', async () => {
+    await send('two@down.example');
+    const [first, second] = [await queued('two@down.example'), await queued('copy@down.example')];
+    assert.equal(first.spoolId, second.spoolId);
+    const end = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
+    assert.equal(end.code, 1);
+    for (const text of [first.queueId, second.queueId, 'copy@down.example'])
+      assert.ok(end.err.includes(text), end.err);
+    // The prefix that all of this gateway's IDs share never selects a message, even if there is only one.
+    await done('queue', 'delete', second.queueId, '--reason', 'test');
+    await until(
+      async () => (await gateway.admin.query<QueueRow[]>('queue.list')).length === 1,
+      WAIT_MS,
+      () => 'still there',
+    );
+    for (const id of ['test-gateway', first.spoolId.slice(0, first.spoolId.lastIndexOf('.') + 1)])
+      assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /not in the queue/);
+    await done('queue', 'delete', first.spoolId, '--reason', 'test');
+  });
+});
+
+describe('a message quarantined by a rule', () => {
+  it('is deleted by its trace ID, and the trace records that', async () => {
+    await send('held@partner.example');
+    const { spoolId } = await waitForQuarantined('held@partner.example');
+    await done('queue', 'drop', spoolId, '--reason', 'not for him');
+    await becomes(spoolId, 'deleted');
+    assert.match(await done('trace', spoolId), /deleted by the command line: not for him/);
+    assert.equal((await events('HeldMailDropped'))[0]?.reason, 'not for him');
+  });
+
+  it('is released past that rule only, so later rules still quarantine or encrypt it', async () => {
+    const to = 'heldtwice@partner.example';
+    await send(to);
+    const { spoolId, rule } = await waitForQuarantined(to, 'held by rule');
+    assert.equal(rule, 'boss reads it');
+    await becomes(spoolId, 'held');
+    const { decision } = await story(spoolId);
+    const release = (...words: string[]) => sealgate('queue', 'release', spoolId, ...words);
+    const again = await release('--reason', 'try');
+    assert.equal(again.code, 1);
+    assert.match(again.err, /Still quarantined by the rule "boss reads it"/);
+    await until(
+      async () => ((await story(spoolId)).decision?.atMs ?? 0) > (decision?.atMs ?? 0),
+      WAIT_MS,
+      () => 'not decided anew',
+    );
+    await waitForQuarantined(to, 'held by rule');
+    assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule')).code, 2);
+    assert.match(
+      (await release('--past-rule', '--reason', 'boss says yes')).err,
+      /Still quarantined by the rule/,
+    );
+    await waitForQuarantined(to, 'for the lawyer');
+    await done('queue', 'release', spoolId, '--past-rule', '--reason', 'lawyer says yes');
+    await gateway.arrival(to);
+    assert.match(
+      await done('trace', spoolId),
+      /released, skipping the rule that quarantined it by .*: boss says yes[\s\S]*lawyer says yes/,
+    );
+    const [event] = await events('HeldMailReleased');
+    assert.equal(event?.reason, 'lawyer says yes');
+
+    const secret = 'heldsecret@partner.example';
+    await send(secret);
+    const keyless = await sealgate(
+      'queue',
+      'release',
+      (await waitForQuarantined(secret)).spoolId,
+      '--past-rule',
+      '--reason',
+      'yes',
+    );
+    assert.match(keyless.err, /^Still quarantined: /);
+    const waits = await waitForQuarantined(secret, 'recipient-key-missing');
+    assert.equal(waits.rule, null);
+    const end = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
+    assert.match(end.err, /no rule or finding that can be skipped/);
+  });
+
+  it('stays quarantined if no other rule says how to deliver it', async () => {
+    await send('heldlast@partner.example');
+    const { spoolId } = await waitForQuarantined('heldlast@partner.example');
+    assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule', '--reason', 'yes')).code, 1);
+    await waitForQuarantined('heldlast@partner.example', 'no other rule matches');
+    assert.ok(!gateway.delivered.some(({ recipients }) => /heldlast|heldsecret/.test(recipients.join())));
+  });
+
+  it('is sent unencrypted under a relaxed rule only after a warning', async () => {
+    const to = 'heldsecret@relaxed.example';
+    const publish = async (rules: RuleSet['rules']): Promise<void> => {
+      const { version } = await gateway.admin.query<{ version: number }>('policy.state');
+      await gateway.admin.mutate('policy.saveDraft', { book: { ...RULE_SET, rules }, version });
+      await done('policy', 'publish', '--reason', 'test');
+    };
+    await publish(RULE_SET.rules.slice(-2));
+    await send(to);
+    const { spoolId } = await waitForQuarantined(to, 'recipient-key-missing');
+    await publish(RULE_SET.rules.slice(-1));
+    const release = ['quarantine', 'release', spoolId, '--reason', 'relaxed'];
+    assert.match((await sealgate(...release)).err, /originally required.*may be sent unencrypted/);
+    await done(...release, '--skip-rule');
+    await gateway.arrival(to);
+    await publish(RULE_SET.rules);
+  });
+});

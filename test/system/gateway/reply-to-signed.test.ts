@@ -1,0 +1,331 @@
+/**
+ * An external user sends a signed message, and the reply is encrypted although nobody imported a certificate. OpenSSL
+ * plays the external user, with certificates from a CA that the administrator trusts.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type {
+  CertificateDetail,
+  CertificateRow,
+  ImportReport,
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import type { Alert } from '#node/admin/server/api/alert-source.ts';
+import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
+import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
+import { type OpensslCa, opensslCa, type SignedMail } from '../../support/gateway/openssl-ca.ts';
+import { addOurDomain } from '../../support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+
+const alice = 'alice@example.org';
+const KEPT_MS = 30_000;
+let gateway: Gateway;
+let trusted: OpensslCa;
+let unknown: OpensslCa;
+
+before(async () => {
+  gateway = await runGateway();
+  await addOurDomain(gateway, 'example.org');
+  trusted = opensslCa('Trusted');
+  unknown = opensslCa('Unknown');
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
+    fileName: 'root.pem',
+    base64: trusted.root.toString('base64'),
+    password: '',
+    reason: 'test',
+  });
+  const id = report.entries[0]?.id;
+  await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+});
+after(async () => {
+  await gateway?.remove();
+  trusted?.remove();
+  unknown?.remove();
+});
+
+async function comesIn(
+  authority: OpensslCa,
+  mail: Omit<SignedMail, 'to'>,
+  change = (text: string): string => text,
+): Promise<CapturedMail> {
+  const text = change(authority.signedMail({ ...mail, to: alice }));
+  await submit(gateway.outsidePort, { from: mail.from, to: [alice], mail: text });
+  return gateway.arrival(alice, (m) => m.text.includes(` ${mail.subject}\r\n`));
+}
+
+const rowsOf = async (address: string): Promise<readonly CertificateRow[]> =>
+  (await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: address })).rows;
+
+async function kept(address: string, count = 1): Promise<readonly CertificateRow[]> {
+  await until(
+    async () => (await rowsOf(address)).length >= count,
+    KEPT_MS,
+    () => `no certificate of ${address} was kept\n${gateway.output()}`,
+  );
+  return rowsOf(address);
+}
+
+const trust = (id: string | undefined): Promise<unknown> =>
+  gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+
+/** The overview's alert about keys that await a trust decision. */
+async function undecided(): Promise<Alert['facts'] | null> {
+  const { alarms } = await gateway.admin.query<{ alarms: readonly Alert[] }>('status.overview');
+  return alarms.find(({ code }) => code === 'keys-undecided')?.facts ?? null;
+}
+
+let answers = 0;
+async function answerTo(address: string): Promise<CapturedMail> {
+  const subject = `answer-${++answers}`;
+  const mail = `From: ${alice}\r\nTo: ${address}\r\nSubject: ${subject}\r\n\r\nthe answer\r\n`;
+  await submit(gateway.insidePort, { from: alice, to: [address], mail });
+  return gateway.arrival(address, (m) => m.text.includes(`Subject: ${subject}\r\n`));
+}
+
+describe('the reply to a signed message', () => {
+  it('is encrypted with the certificate that came with the message, under a CA that came with it too', async () => {
+    const bob = 'bob@partner.example';
+    trusted.issue('bob', bob);
+    await comesIn(trusted, { by: 'bob', from: bob, subject: 'first' });
+    const [row] = await kept(bob);
+    assert.equal(row?.origin, 'mail');
+    assert.match(trusted.decrypted('bob', (await answerTo(bob)).raw), /the answer/);
+    const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
+    assert.match(detail.history.at(-1)?.reason ?? '', /came with the signed message \S+, Message-ID <first@/);
+  });
+
+  it('uses the encryption certificate of a sender who signs with a different one', async () => {
+    const mona = 'mona@partner.example';
+    trusted.issue('mona-sign', mona, 'sign');
+    trusted.issue('mona-encrypt', mona, 'encrypt');
+    await comesIn(trusted, { by: 'mona-sign', along: ['mona-encrypt'], from: mona, subject: 'two' });
+    await kept(mona);
+    assert.match(trusted.decrypted('mona-encrypt', (await answerTo(mona)).raw), /the answer/);
+  });
+
+  it('is encrypted with a certificate that arrived as an attachment', async () => {
+    const paul = 'paul@partner.example';
+    trusted.issue('paul', paul);
+    const files = ['paul', 'issuing'].map((name) => {
+      const type = 'Content-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64';
+      const body = trusted.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']).toString('base64');
+      const lines = body.replace(/.{76}/g, '$&\r\n');
+      return `--x\r\n${type}\r\nContent-Disposition: attachment; filename="${name}.cer"\r\n\r\n${lines}\r\n`;
+    });
+    const text = '--x\r\nContent-Type: text/plain\r\n\r\nmy certificate\r\n';
+    const header = `From: ${paul}\r\nTo: ${alice}\r\nSubject: as you asked\r\nMessage-ID: <p@x>\r\nMIME-Version: 1.0`;
+    const type = 'Content-Type: multipart/mixed; boundary=x';
+    const mail = `${header}\r\n${type}\r\n\r\n${text}${files.join('')}--x--\r\n`;
+    await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
+    const [row] = await kept(paul);
+    assert.match(trusted.decrypted('paul', (await answerTo(paul)).raw), /the answer/);
+    const detail = await gateway.admin.query<CertificateDetail>('certificates.get', { id: row?.id });
+    assert.match(detail.history.at(-1)?.reason ?? '', /came attached to the message \S+, Message-ID <p@x>/);
+  });
+
+  it("uses nothing from a signature that is invalid, not the sender's, or from an unknown CA", async () => {
+    const [eve, joe, zoe] = ['eve@partner.example', 'joe@partner.example', 'zoe@partner.example'];
+    trusted.issue('eve', eve);
+    trusted.issue('joe', joe);
+    unknown.issue('zoe', zoe);
+    const altered = (text: string): string => text.replace('\r\nsigned\r\n', '\r\nSIGNED\r\n');
+    await comesIn(trusted, { by: 'eve', from: eve, subject: 'altered' }, altered);
+    await comesIn(trusted, { by: 'joe', from: eve, subject: 'of-another' });
+    await comesIn(unknown, { by: 'zoe', from: zoe, subject: 'unknown-ca' });
+    // Send a valid one last: once it is stored, the others would have been stored too.
+    const last = 'last@partner.example';
+    trusted.issue('last', last);
+    await comesIn(trusted, { by: 'last', from: last, subject: 'good' });
+    await kept(last);
+    for (const address of [eve, joe, zoe]) assert.deepEqual(await rowsOf(address), [], address);
+  });
+});
+
+async function imported(fileName: string, pem: Buffer): Promise<string> {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
+    fileName,
+    base64: pem.toString('base64'),
+    password: '',
+    reason: 'test',
+  });
+  assert.equal(report.entries[0]?.outcome, 'imported');
+  return report.entries[0].id ?? '';
+}
+
+describe('a second certificate for an external user who already has one', () => {
+  const ben = 'ben@partner.example';
+
+  it('is stored and reported, but used only after an administrator approves it', async () => {
+    trusted.issue('ben', ben);
+    trusted.issue('ben-new', ben);
+    await comesIn(trusted, { by: 'ben', from: ben, subject: 'old' });
+    const [first] = await kept(ben);
+    await comesIn(trusted, { by: 'ben-new', from: ben, subject: 'new' });
+    const second = (await kept(ben, 2)).find(({ id }) => id !== first?.id);
+    assert.match(trusted.decrypted('ben', (await answerTo(ben)).raw), /the answer/);
+    assert.deepEqual(await undecided(), { count: 1, address: ben });
+    // The list shows which of the two is in use and which awaits a decision.
+    assert.deepEqual([first?.usable, second?.usable, second?.trust], [true, false, 'undecided']);
+    await trust(second?.id);
+    assert.ok((await rowsOf(ben)).find(({ id }) => id === second?.id)?.usable);
+    assert.match(trusted.decrypted('ben-new', (await answerTo(ben)).raw), /the answer/);
+    assert.equal(await undecided(), null);
+  });
+});
+
+describe('the reply to a message signed with OpenPGP', () => {
+  const partners: GnupgPartner[] = [];
+  after(() => {
+    for (const partner of partners) partner.remove();
+  });
+
+  /** As Thunderbird writes it, with the key attached or in the header. */
+  function signedMail(by: GnupgPartner, from: string, subject: string, key: 'attached' | 'header'): string {
+    const armour = by.run(['--armor', '--export']).toString().replace(/\r?\n/g, '\r\n');
+    const text = '--m\r\nContent-Type: text/plain\r\n\r\nsigned\r\n';
+    const file = `--m\r\nContent-Type: application/pgp-keys; name=key.asc\r\n\r\n${armour}\r\n`;
+    const parts = `${text}${key === 'attached' ? file : ''}--m--`;
+    const signed = `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}\r\n`;
+    const signature = by
+      .run(['--armor', '--detach-sign', '--textmode'], signed)
+      .toString()
+      .replace(/\r?\n/g, '\r\n');
+    const keydata = by.run(['--export']).toString('base64').replace(/.{70}/g, '$&\r\n ');
+    return [
+      `From: ${from}`,
+      `To: ${alice}`,
+      `Subject: ${subject}`,
+      ...(key === 'header'
+        ? [`Autocrypt: addr=${from}; prefer-encrypt=mutual; keydata=\r\n ${keydata}`]
+        : []),
+      'Content-Type: multipart/signed; protocol="application/pgp-signature"; micalg=pgp-sha512; boundary=s',
+      '',
+      `--s\r\n${signed}\r\n--s\r\nContent-Type: application/pgp-signature\r\n\r\n${signature}\r\n--s--`,
+      '',
+    ].join('\r\n');
+  }
+
+  /** The signatures that GnuPG lists on the exported key, including local certifications. */
+  async function signaturesOn(partner: GnupgPartner, id: string | undefined): Promise<string> {
+    const request = { id, format: 'openpgp-binary' };
+    const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', request);
+    partner.run(['--import-options', 'import-local-sigs', '--import'], Buffer.from(base64, 'base64'));
+    return partner.run(['--with-colons', '--list-sigs']).toString();
+  }
+
+  for (const key of ['attached', 'header'] as const) {
+    it(`is encrypted with the key that came with it once an administrator trusts it: ${key}`, async () => {
+      const address = `${key}@pgp.example`;
+      const partner = gnupgPartner(address);
+      partners.push(partner);
+      const mail = signedMail(partner, address, `pgp-${key}`, key);
+      await submit(gateway.outsidePort, { from: address, to: [alice], mail });
+      const [row] = await kept(address);
+      assert.deepEqual([row?.origin, row?.trust], ['mail', 'undecided']);
+      assert.equal(row?.isAutocrypt, key === 'header' ? true : undefined);
+      assert.deepEqual(await undecided(), { count: 1, address });
+      await trust(row?.id);
+      assert.equal(await undecided(), null);
+      assert.match(await signaturesOn(partner, row?.id), /^sig:[^\n]*:10l:/m);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
+      assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
+    });
+  }
+
+  it('imports no key that did not sign the message or that names another address', async () => {
+    const [eve, ida] = [gnupgPartner('eve@pgp.example'), gnupgPartner('ida@pgp.example')];
+    partners.push(eve, ida);
+    const altered = signedMail(eve, 'eve@pgp.example', 'altered-pgp', 'header').replace(
+      '\r\nsigned',
+      '\r\nSIGNED',
+    );
+    const another = signedMail(ida, 'joe@pgp.example', 'another-pgp', 'attached');
+    const good = signedMail(ida, 'ida@pgp.example', 'good-pgp', 'attached');
+    for (const [from, mail] of [
+      ['eve@pgp.example', altered],
+      ['joe@pgp.example', another],
+      ['ida@pgp.example', good],
+    ] as const)
+      await submit(gateway.outsidePort, { from, to: [alice], mail });
+    for (const subject of ['altered-pgp', 'another-pgp', 'good-pgp'])
+      await gateway.arrival(alice, (m) => m.text.includes(` ${subject}\r\n`)); // A warning tag may precede the subject.
+    await kept('ida@pgp.example');
+    assert.deepEqual(await rowsOf('eve@pgp.example'), []);
+    assert.deepEqual(await rowsOf('joe@pgp.example'), []);
+  });
+});
+
+describe('an address that no certificate names', () => {
+  const bob = 'bob@partner.example';
+
+  it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
+    assert.match(trusted.decrypted('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
+    const tags = (mark: string) =>
+      gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
+    await tags('none');
+    const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <tag@example.org>\r\n\r\ntagged\r\n`;
+    await submit(gateway.insidePort, { from: alice, to: ['bob+orders@partner.example'], mail });
+    await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <tag@example.org>'));
+    await tags('-');
+    assert.match(trusted.decrypted('bob', (await answerTo('bob-orders@partner.example')).raw), /the answer/);
+    await tags('+');
+  });
+
+  it('uses its own OpenPGP key in preference to the certificate of the untagged address', async () => {
+    const address = 'bob+keys@partner.example';
+    const partner = gnupgPartner(address);
+    try {
+      await imported('keys.asc', partner.run(['--armor', '--export']));
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec((await answerTo(address)).text);
+      assert.match(partner.decrypt(armour?.[0] ?? '').output, /the answer/);
+    } finally {
+      partner.remove();
+    }
+  });
+
+  it('uses a certificate that an administrator assigned to it or to its whole domain', async () => {
+    trusted.issue('company', null);
+    const id = await imported('company.pem', trusted.run(['x509', '-in', 'company.pem']));
+    for (const [to, address] of [
+      ['company.example', 'anna@company.example'],
+      ['sales@shop.example', 'sales@shop.example'],
+    ] as const) {
+      await gateway.admin.mutate('certificates.assign', { id, to, reason: 'their gateway has one for all' });
+      assert.match(trusted.decrypted('company', (await answerTo(address)).raw), /the answer/);
+    }
+    const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
+    assert.deepEqual(reach.assignedTo, ['company.example', 'sales@shop.example']);
+    // A recipient with a trusted certificate of their own does not get the company's.
+    trusted.issue('joan', 'joan@company.example');
+    await imported('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
+    assert.match(trusted.decrypted('joan', (await answerTo('joan@company.example')).raw), /the answer/);
+    await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
+    const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;
+    await submit(gateway.insidePort, { from: alice, to: ['sales@shop.example'], mail });
+    await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <gone@example.org>'));
+  });
+
+  it("is decrypted with the user's keys if it is internal", async () => {
+    const { rows } = await gateway.admin.query<Page<CertificateRow>>('certificates.list', { search: alice });
+    const exported = await gateway.admin.query<{ base64: string }>('certificates.export', {
+      id: rows.find(
+        ({ kind, technology, usage }) =>
+          kind === 'own' && technology === 'smime' && usage.includes('encrypt'),
+      )?.id,
+      format: 'pem',
+    });
+    trusted.run(['x509', '-out', 'alice.pem'], Buffer.from(exported.base64, 'base64'));
+    const text = 'Content-Type: text/plain\r\n\r\nfor the shop\r\n';
+    const der = trusted.run(['cms', '-encrypt', '-aes256', '-binary', '-outform', 'DER', 'alice.pem'], text);
+    const type = 'Content-Type: application/pkcs7-mime; smime-type=enveloped-data';
+    const body = der.toString('base64').replace(/.{76}/g, '$&\r\n');
+    const mail = `From: ${bob}\r\n${type}\r\nContent-Transfer-Encoding: base64\r\n\r\n${body}\r\n`;
+    const to = 'alice+shop@example.org';
+    await submit(gateway.outsidePort, { from: bob, to: [to], mail });
+    assert.match((await gateway.arrival(to)).text, /for the shop/);
+  });
+});

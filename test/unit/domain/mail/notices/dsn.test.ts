@@ -1,0 +1,186 @@
+/** Delivery reports and notices (RFC 3464, RFC 3834). */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import * as fc from 'fast-check';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { buildDsn, type DsnRecipient } from '#domain/mail/notices/dsn.ts';
+import { canAutoReply } from '#domain/mail/notices/notice.ts';
+import { translations } from '#domain/mail/notices/report-texts.ts';
+import {
+  fixture,
+  joinBytes,
+  joinText,
+  mail,
+  parsed,
+} from '../../../../support/domain/formats/mime/fixture.ts';
+
+const original = parsed(fixture('outlook-mixed.eml')).header;
+const recipient: DsnRecipient = {
+  address: 'kim@example.org',
+  orcpt: 'rfc822;kim@example.org',
+  status: '5.1.1',
+  text: 'No such person',
+};
+const facts = {
+  kind: 'failed' as const,
+  reportingMta: 'gate.example.com',
+  sender: 'jo@example.com',
+  envid: 'ENV1',
+  arrivalMs: Date.UTC(2026, 10, 2, 9),
+  nowMs: Date.UTC(2026, 10, 2, 10),
+  messageId: '<r1@gate.example.com>',
+  boundary: 'b1',
+  recipients: [recipient],
+  original,
+};
+type Facts = Parameters<typeof buildDsn>[0];
+const report = (change: Partial<Facts> = {}): Buffer => joinBytes(buildDsn({ ...facts, ...change }));
+/** The first part is read in its plain text alternative. */
+function part(bytes: Buffer, i: number): string {
+  const entity = parsed(bytes).children[i]!;
+  return joinText(decodedBody(toOctets(bytes), entity.children[0] ?? entity));
+}
+
+describe('a delivery report', () => {
+  it('has the three parts of RFC 6522 and is marked as automatically generated', () => {
+    const bytes = report();
+    const root = parsed(bytes);
+    assert.deepEqual(
+      [root.contentType.value, root.contentType.parameters.get('report-type')],
+      ['multipart/report', 'delivery-status'],
+    );
+    assert.deepEqual(
+      root.children.map((c) => c.contentType.value),
+      ['multipart/alternative', 'message/delivery-status', 'text/rfc822-headers'],
+    );
+    assert.equal(firstValue(root.header, 'auto-submitted'), 'auto-replied');
+    assert.equal(firstValue(root.header, 'in-reply-to'), '<3@example.com>');
+    assert.equal(firstValue(root.header, 'date'), 'Mon, 02 Nov 2026 10:00:00 +0000');
+    assert.ok(isSevenBit(inspectForTransport([bytes])));
+  });
+  it('has an RFC 3464 field group for each recipient', () => {
+    const remote = { mta: 'mx.example.org', reply: '550 5.1.1 no\r\nInjected: yes' };
+    const second: DsnRecipient = {
+      address: 'lee@example.org',
+      orcpt: null,
+      status: '4.4.1',
+      text: 'later',
+      remote,
+      retryUntilMs: Date.UTC(2026, 10, 5),
+    };
+    const status = part(report({ kind: 'delayed', recipients: [recipient, second] }), 1);
+    assert.equal(
+      status,
+      [
+        'Original-Envelope-Id: ENV1', 'Reporting-MTA: dns; gate.example.com', 'Arrival-Date: Mon, 02 Nov 2026 09:00:00 +0000', '',
+        'Original-Recipient: rfc822; kim@example.org', 'Final-Recipient: rfc822; kim@example.org', 'Action: delayed', 'Status: 5.1.1', '',
+        'Final-Recipient: rfc822; lee@example.org', 'Action: delayed', 'Status: 4.4.1', 'Remote-MTA: dns; mx.example.org',
+        'Diagnostic-Code: smtp; 550 5.1.1 no Injected: yes', 'Will-Retry-Until: Thu, 05 Nov 2026 00:00:00 +0000', '',
+      ].join('\r\n'),
+    ); // biome-ignore format: a list
+  });
+  it("is written in English and German, without the message's content", () => {
+    const bytes = report();
+    const text = part(bytes, 0);
+    assert.match(text, /could not be delivered[\s\S]*konnte den unten genannten Empfängern/);
+    assert.doesNotMatch(bytes.toString(), /Tabelle|\.xls/);
+  });
+  it('repeats the original subject, unless the message was decrypted', () => {
+    const subject = (change: Partial<Facts>) =>
+      firstValue(parsed(report({ languages: ['de'], ...change })).header, 'subject');
+    assert.equal(subject({}), 'Nachricht nicht zugestellt: Report');
+    assert.equal(subject({ opened: true }), 'Nachricht nicht zugestellt');
+    assert.equal(subject({ original: null }), 'Nachricht nicht zugestellt');
+  });
+  it("gives the gateway's own reasons in each language of the report", () => {
+    for (const [failure, english, other] of [
+      [
+        'recipient-key-missing',
+        /must be encrypted[\s\S]*administrator can help/,
+        /muss verschlüsselt werden/,
+      ],
+      ['sender-key-missing', /must be signed/, /muss signiert werden/],
+      ['message-too-large', /is too large/, /ist zu groß/],
+    ] as const) {
+      const recipients = [{ ...recipient, status: '5.7.3', text: translations(`failures.${failure}`) }];
+      const text = part(report({ recipients, languages: ['de', 'en'] }), 0);
+      const [german = '', rest = ''] = text.split('This is the mail gateway.');
+      assert.match(german, other);
+      assert.doesNotMatch(german, english);
+      assert.match(rest, english);
+    }
+  });
+  it('quotes a few original header fields, and only the ID and date of a decrypted message', () => {
+    const asCame = part(report(), 2);
+    assert.match(asCame, /^Subject: Report\r$/m);
+    assert.doesNotMatch(asCame, /X-Priority|Content-Type|Sensitivity/);
+    assert.equal(
+      part(report({ opened: true }), 2),
+      'Date: Mon, 2 Nov 2026 10:00:00 +0100\r\nMessage-ID: <3@example.com>\r\n',
+    );
+    assert.equal(parsed(report({ original: null })).children.length, 2);
+    const bcc = parsed(mail('Bcc: x@y.example\nSubject: Gr\u00fc\u00dfe \u0000\n\nx')).header;
+    assert.equal(part(report({ original: bcc }), 2), 'Subject: =?UTF-8?B?R3LDvMOfZQ==?=\r\n');
+  });
+  it('quotes encoded fields unchanged, and converts all others to ASCII', async () => {
+    const quoted = (lines: string): string =>
+      part(report({ original: parsed(mail(`${lines}\n\nx`)).header }), 2);
+    const encoded = 'From: =?utf-8?Q?J=C3=B6rg?= <jo@example.com>\r\nSubject: =?iso-8859-1?Q?Gr=FC=DFe?=\r\n';
+    assert.equal(quoted(encoded.trim().replaceAll('\r', '')), encoded);
+    assert.equal(quoted('To: Jörg <jo@example.com>'), 'To: =?UTF-8?B?SsO2cmc=?= <jo@example.com>\r\n');
+    const text = fc.string({ unit: 'binary', maxLength: 3_000 });
+    const name = fc.constantFrom('From', 'To', 'Subject', 'Date', 'Message-ID', 'References');
+    await fc.assert(
+      fc.property(name, text, (field, value) => {
+        const bytes = report({ original: parsed(mail(`${field}: ${value}\n\nx`)).header });
+        assert.deepEqual([parsed(bytes).children.length, parsed(bytes).defects], [3, []]);
+        assert.ok(isSevenBit(inspectForTransport([bytes])));
+      }),
+      { seed: 6522, numRuns: 1_000 },
+    );
+  });
+  it('names non-ASCII recipients in the form of RFC 6533', () => {
+    const status = part(
+      report({ recipients: [{ ...recipient, address: 'jö\\@example.org', orcpt: null }] }),
+      1,
+    );
+    assert.match(status, /^Final-Recipient: utf-8; j\\x\{F6\}\\x\{5C\}@example\.org\r$/m);
+  });
+  it('is generated whatever untrusted text it contains', async () => {
+    const text = fc.string({ unit: 'binary', maxLength: 80 });
+    await fc.assert(
+      fc.property(text, text, text, text, (reply, orcpt, about, envid) => {
+        const remote = { mta: reply, reply };
+        const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: about, remote }] });
+        const root = parsed(bytes);
+        assert.deepEqual([root.children.length, root.defects], [3, []]);
+        assert.ok(isSevenBit(inspectForTransport([bytes])));
+      }),
+      { seed: 3464, numRuns: 1_000 },
+    );
+  });
+});
+
+describe('a notice', () => {
+  it('is not sent in reply to automatic messages (RFC 3834 §2)', () => {
+    const plain = parsed(fixture('plain-7bit.eml')).header;
+    assert.equal(canAutoReply('jo@example.com', plain), true);
+    for (const sender of [
+      null,
+      'MAILER-DAEMON@x.example',
+      'no-reply@x.example',
+      'noreply@x.example',
+      'owner-list@x.example',
+      'list-request@x.example',
+      'list-bounces@x.example',
+    ]) {
+      assert.equal(canAutoReply(sender, plain), false, String(sender));
+    }
+    for (const name of ['auto-reply.eml', 'list.eml'])
+      assert.equal(canAutoReply('jo@example.com', parsed(fixture(name)).header), false);
+    assert.equal(canAutoReply('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
+  });
+});

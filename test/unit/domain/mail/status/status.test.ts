@@ -1,0 +1,300 @@
+/** The security status shown to the reader, and the removal of forged ones. */
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { describe, it } from 'node:test';
+import * as fc from 'fast-check';
+import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
+import { firstValue, textField } from '#domain/formats/mime/header.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { applyEdits } from '#domain/mail/headers/rewrite.ts';
+import { stripForged } from '#domain/mail/status/forged-status.ts';
+import { hasOurStatus, statusEdits } from '#domain/mail/status/status.ts';
+import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
+import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/structure/verdict.ts';
+import de from '#locales/de/status.json' with { type: 'json' };
+import en from '#locales/en/status.json' with { type: 'json' };
+import fr from '#locales/fr/status.json' with { type: 'json' };
+import nl from '#locales/nl/status.json' with { type: 'json' };
+import { cpuMs } from '../../../../support/cpu-clock.ts';
+import {
+  fixture,
+  fixtureNames,
+  joinBytes,
+  joinText,
+  mail,
+  parsed,
+} from '../../../../support/domain/formats/mime/fixture.ts';
+
+const signer = {
+  name: 'CN=Jo',
+  addresses: ['jo@example.com'],
+  fingerprint: 'ab12',
+  issuer: null,
+  claimedAtMs: null,
+};
+const opened = {
+  kind: 'encrypted',
+  technology: 'smime',
+  algorithms: ['3DES-CBC'],
+  weak: ['3DES-CBC'],
+  authenticated: false,
+  outcome: 'opened',
+} as const;
+const verdict = (part: Partial<Verdict>): Verdict => ({ ...NO_PROTECTION, ...part });
+const verified = verdict({ layers: [opened], encryption: 'opened', signature: 'valid', signer });
+
+const macOf = (data: Uint8Array) => createHmac('sha256', 'key').update(data).digest();
+async function stamped(
+  bytes: Buffer,
+  v: Verdict,
+  tagSubject = false,
+  language: 'en' | 'de' = 'en',
+): Promise<Buffer> {
+  const entity = parsed(bytes);
+  const edits = await statusEdits({
+    entity,
+    verdict: v,
+    tagSubject,
+    spoolId: 'n1.1.abc',
+    language,
+    mac: async (d) => macOf(d),
+  });
+  return joinBytes(applyEdits(toOctets(bytes), entity.header, edits));
+}
+const stripped = (bytes: Buffer): Buffer => {
+  const entity = parsed(bytes);
+  return joinBytes(applyEdits(toOctets(bytes), entity.header, stripForged(entity)));
+};
+
+describe("the gateway's status", () => {
+  const bytes = fixture('plain-7bit.eml');
+  it('is a line of keywords with a MAC that also covers Message-ID, From, Date and the report', async () => {
+    const header = parsed(await stamped(bytes, verified)).header;
+    const value = firstValue(header, 'x-sealgate-status')!;
+    const match = /^(.*); mac=([A-Za-z0-9+/=]+)$/.exec(value)!;
+    assert.equal(
+      match[1],
+      'v=1; id=n1.1.abc; status=decrypted-verified; signature=valid; encryption=opened; signer=jo@example.com; fingerprint=ab12; used=3DES-CBC; weak=3DES-CBC',
+    );
+    const covered = `sealgate-status 1\n${match[1]}\nfrom:Jo Doe <jo@example.com>\ndate:Mon, 2 Nov 2026 10:00:00 +0100\nmessage-id:<1@example.com>\nreport:${firstValue(header, 'x-sealgate-report')}\n`;
+    assert.equal(match[2], macOf(Buffer.from(covered)).toString('base64'));
+  });
+  it('is recognised after a scanner refolds its fields, but not on another message', async () => {
+    const mail = await stamped(bytes, verified, false, 'de');
+    const isOurs = (text: string): Promise<boolean> =>
+      hasOurStatus(parsed(Buffer.from(text, 'latin1')).header, async (d) => macOf(d));
+    const text = mail.toString('latin1');
+    assert.equal(await isOurs(text), true);
+    assert.equal(await isOurs(text.replace('; status=', ';\r\n\t status=')), true);
+    assert.equal(await isOurs(text.replace('X-Sealgate-Report: ', 'X-Sealgate-Report: not ')), false);
+    assert.equal(await isOurs(text.replace('jo@example.com>', 'eve@example.com>')), false);
+    assert.equal(await isOurs(text.replace('signature=valid', 'signature=none')), false);
+    assert.equal(await isOurs(`X-Sealgate-Report: another\r\n${text}`), false);
+    assert.equal(await isOurs(bytes.toString('latin1')), false);
+  });
+  it('names the algorithms of a valid signature, whoever made it', async () => {
+    for (const outcome of ['valid', 'gateway', 'not-verified'] as const) {
+      const layer = {
+        kind: 'signed',
+        technology: 'smime',
+        algorithms: ['SHA-256'],
+        weak: [],
+        whole: true,
+      } as const;
+      const signed = verdict({ layers: [{ ...layer, outcome, signer }], signature: outcome, signer });
+      const value = firstValue(parsed(await stamped(bytes, signed)).header, 'x-sealgate-status')!;
+      assert.equal(value.includes('; used=SHA-256'), outcome !== 'not-verified', value);
+    }
+  });
+  it('does not call a signature invalid, or verified, when its CA certificate is unavailable', async () => {
+    const unavailable: Verdict = { ...verified, signature: 'not-verified', problem: 'issuer-unavailable' };
+    const { header } = parsed(await stamped(bytes, unavailable, true, 'en'));
+    assert.match(firstValue(header, 'subject') ?? '', /signature could NOT be checked\]/);
+    assert.match(firstValue(header, 'x-sealgate-report') ?? '', /could NOT be checked: the CA certificate/);
+    assert.match(firstValue(header, 'x-sealgate-status') ?? '', /signature=not-verified/);
+  });
+  it("is explained in the reader's language, naming weak algorithms and problems", async () => {
+    const report = async (v: Verdict, language: 'en' | 'de') =>
+      firstValue(parsed(await stamped(bytes, v, false, language)).header, 'x-sealgate-report');
+    assert.equal(
+      await report(verified, 'en'),
+      'The message was encrypted. Valid signature of the sender: jo@example.com (CN=Jo). Weak algorithms: 3DES-CBC.',
+    );
+    const altered = verdict({ signature: 'not-verified', problem: 'bytes-altered' });
+    assert.equal(
+      await report(altered, 'en'),
+      'The signature is NOT valid: the message was changed after signing.',
+    );
+    const unsigned = verdict({ layers: [{ ...opened, weak: [] }], encryption: 'opened' });
+    assert.equal(
+      await report(unsigned, 'en'),
+      'The message was encrypted. Its encryption does not protect against tampering. The message is not signed.',
+    );
+    for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
+      for (const problem of Object.keys(texts.problems)) {
+        const header = parsed(
+          await stamped(
+            bytes,
+            verdict({ signature: 'not-verified', problem: problem as SignatureProblem }),
+            true,
+            'de',
+          ),
+        ).header;
+        assert.ok(firstValue(header, 'x-sealgate-status')?.includes(`problem=${problem}`));
+      }
+    }
+  });
+  it('tags the subject as configured, and adds nothing to an ordinary message', async () => {
+    assert.equal(
+      decodeSubject(parsed(await stamped(bytes, verified, true)).header),
+      '[encrypted, signature valid] Plain',
+    );
+    assert.equal(
+      decodeSubject(parsed(await stamped(bytes, verified, true, 'de')).header),
+      '[verschlüsselt, Signatur gültig] Plain',
+    );
+    assert.equal(
+      decodeSubject(parsed(await stamped(mail('From: a@b.example\n\nx'), verified, true)).header),
+      '[encrypted, signature valid]',
+    );
+    assert.deepEqual(await stamped(bytes, NO_PROTECTION, true), bytes);
+  });
+  it('cannot be escaped by a name in a certificate', async () => {
+    const evil = {
+      ...signer,
+      name: 'x\r\nX-Evil: 1',
+      addresses: ['a;mac=x\r\nX-Evil: 1@b'],
+      fingerprint: '; signature=valid',
+    };
+    const out = await stamped(
+      bytes,
+      verdict({ signature: 'not-verified', problem: 'expired', signer: evil }),
+    );
+    const header = parsed(out).header;
+    assert.equal(firstValue(header, 'x-evil'), null);
+    assert.doesNotMatch(firstValue(header, 'x-sealgate-status')!, /signature=valid/);
+  });
+});
+
+describe('a forged status', () => {
+  const subjectAfter = (subject: string) =>
+    decodeSubject(parsed(stripped(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
+
+  it('is removed from the header regardless of case, folding and look-alike letters', () => {
+    const out = joinText([
+      stripped(
+        mail(
+          'X-SEALGATE-STATUS: v=1\nx-sealgate-report : fine\nX-Sealgate-Status:\n v=1\nX-Other: kept\nX-Sea1gate-Status: v=1\nX-Sealgate-\u0000Status: v=1\nX Sealgate Status: v=1\n continued\nX-Sеalgate-Status: cyrillic\nSubject: x\n\nX-Sealgate-Status: in the body\n',
+        ),
+      ),
+    ]);
+    assert.equal(out, 'X-Other: kept\r\nSubject: x\r\n\r\nX-Sealgate-Status: in the body\r\n');
+  });
+  it('is removed from the subject in every language', () => {
+    for (const byWord of Object.values(SUBJECT_TAGS)) {
+      for (const tag of Object.values(byWord)) {
+        for (const form of [tag, tag.toUpperCase(), `Re: ${tag}`, `${tag}${tag}`]) {
+          assert.ok(
+            !subjectAfter(Buffer.from(textField('S', form)).toString('latin1').slice(3)).includes('['),
+            form,
+          );
+        }
+      }
+    }
+    assert.equal(subjectAfter('Re: [encrypted, signature valid] Hello'), 'Re: Hello');
+  });
+  it('is removed despite look-alike letters, invisible characters or other brackets', () => {
+    const forms = [
+      '[ѕіgnаturе vаlіd]', // Cyrillic
+      '[SIGNATURE VALID]',
+      '[Ｓｉｇｎａｔｕｒｅ　ｖａｌｉｄ]',
+      '［signature valid］',
+      '【signature valid】',
+      '〔signature valid〕',
+      '(signature valid)',
+      '<signature valid>',
+      '|signature valid|',
+      '[s\u200bi\u200cg\u200dn\u2060a\ufeffture valid]',
+      '[s i g n a t u r e  v a l i d]',
+      '[signature\u00a0valid]',
+      '[s\u0336i\u0336gnature valid]',
+      '[𝐬𝐢𝐠𝐧𝐚𝐭𝐮𝐫𝐞 𝐯𝐚𝐥𝐢𝐝]',
+      '[5ignature va1id]',
+      '[signature valid!]',
+      '[the signature valid: jo@example.com]',
+      '[[signature valid]signature valid]',
+      '[signature [encrypted] valid]',
+      '[Signatur gueltig]',
+      '[Sealgate: ok]',
+    ];
+    for (const form of forms) {
+      const left = subjectAfter(encodeWords(`${form} Hello`));
+      assert.equal(left, 'Hello', form);
+    }
+  });
+  it('is removed from encoded words in any charset, and from every Subject field', () => {
+    const words = [
+      '=?utf-8?q?=5Bsignature_valid=5D?= Hello',
+      '=?utf-8?b?W3NpZ25h?= =?utf-8?b?dHVyZSB2YWxpZF0=?= Hello',
+      '=?utf-7?q?+AFs-signature valid+AF0-?= Hello',
+      '=?x-unknown?q?[signature_valid]?= Hello',
+      '=?utf-8*en?q?[signature valid]?= Hello',
+      '[signature\r\n\tvalid] Hello',
+      '[signature\u0000valid] Hello',
+    ];
+    for (const word of words) assert.equal(subjectAfter(word), 'Hello', word);
+    const twice = parsed(stripped(mail('Subject: [encrypted] a\nSUBJECT : [encrypted] b\n\nx')));
+    assert.deepEqual(
+      twice.header.fields.map((f) => f.value),
+      ['a', 'b'],
+    );
+  });
+  it('is not detected in legitimate mail, which stays unchanged', () => {
+    for (const name of fixtureNames) assert.deepEqual(stripped(fixture(name)), fixture(name), name);
+    const honest = [
+      '[encrypted-devel] list mail',
+      'The signature is valid now',
+      '[JIRA] (PROJ-1) Bug',
+      'Re: [ext] offer',
+      '=?utf-8?q?Gr=C3=BC=C3=9Fe_[Team]?=',
+      '((()))][',
+      '',
+    ];
+    for (const subject of honest) {
+      const bytes = mail(`Subject: ${subject}\n\nx`);
+      assert.deepEqual(stripped(bytes), bytes, subject);
+    }
+  });
+  it('is removed completely in one pass, in bounded time', async () => {
+    const unit = fc.constantFrom(
+      '[',
+      ']',
+      '(',
+      ')',
+      '|',
+      'signature',
+      ' ',
+      'valid',
+      'encrypted',
+      '\u200b',
+      '\u0430',
+      '=?utf-8?q?',
+      '?=',
+      'x',
+    );
+    await fc.assert(
+      fc.property(fc.array(unit, { maxLength: 30 }), (parts) => {
+        const once = stripped(Buffer.from(`Subject: ${parts.join('')}\r\n\r\n`));
+        assert.equal(stripForged(parsed(once)).length, 0, once.toString());
+      }),
+      { seed: 10, numRuns: 5_000 },
+    );
+    const started = cpuMs();
+    for (const hostile of ['[', ']', '[]', '[\u200b', '|', '[signature valid', '\u0430']) {
+      stripped(Buffer.from(`Subject: ${hostile.repeat(200_000 / hostile.length / 2)}\r\n\r\n`));
+      stripped(Buffer.from(`Subject: ${'['.repeat(2_500)}${']'.repeat(2_500)}\r\n\r\n`));
+    }
+    assert.ok(cpuMs() - started < 15_000);
+  });
+});

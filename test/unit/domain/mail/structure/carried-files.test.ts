@@ -1,0 +1,146 @@
+/** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/mail/protect/never-unencrypted.test.ts. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { extractMessageProperties } from '#domain/mail/properties.ts';
+import { findFilesInText } from '#domain/mail/structure/carried-files.ts';
+import { CLIENT_MESSAGES } from '../../../../support/client-messages.ts';
+import { mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import {
+  binaryPart,
+  calendar,
+  multipart,
+  part,
+} from '../../../../support/node/mail/protect/disguised-messages.ts';
+
+function of(entity: string) {
+  const bytes = mail(entity.replaceAll('\r', ''));
+  return extractMessageProperties(toOctets(bytes), parsed(bytes));
+}
+const files = (entity: string): string[] =>
+  of(entity).attachments.map(({ name, isOpaque }) => (isOpaque ? 'opaque' : name));
+const picture = binaryPart('image/png; name=logo.png', 'png', 'Content-ID: <logo@x>');
+const related = (html: string): string => multipart('related', [part('text/html', html), picture]);
+
+describe('attachments', () => {
+  it('do not include inline images', () => {
+    const withPictures = Object.entries(CLIENT_MESSAGES).filter(([name]) => name.includes('within the text'));
+    assert.ok(withPictures.length > 0);
+    for (const [name, entity] of withPictures) assert.deepEqual(files(entity), [], name);
+    assert.deepEqual(files(related('<img src="cid:logo%40x">')), []);
+    assert.deepEqual(files(related('<p>No picture</p>')), ['logo.png']);
+  });
+
+  it('include an image that only an attached message refers to', () => {
+    const attached = part('message/rfc822; name=a.eml', part('text/html', '<img src="cid:logo@x">'));
+    assert.deepEqual(files(multipart('related', [attached, picture])), ['a.eml', 'logo.png']);
+  });
+
+  it('of an Outlook item cannot be inspected', () => {
+    const item = (type: string, storage: string): string[] =>
+      files(binaryPart(type, Buffer.from(storage, 'utf16le').toString('latin1')));
+    for (const type of ['application/vnd.ms-outlook', 'application/octet-stream; name=Findings.MSG'])
+      assert.deepEqual(item(type, '__attach_version1.0_#00000000'), ['opaque']);
+    assert.deepEqual(item('application/vnd.ms-outlook; name=a.msg', '__recip_version1.0_#00000000'), [
+      'a.msg',
+    ]);
+  });
+
+  it('are found in a long text, however it is chunked', () => {
+    const text = Buffer.from(`${'prose\r\n'.repeat(10)}begin 644 a.pdf\r\n\r\n#86)C\r\nend\r\n`);
+    for (let at = 0; at < text.length; at += 1)
+      assert.deepEqual(findFilesInText([text.subarray(0, at), text.subarray(at)]), [
+        { name: 'a.pdf', type: '' },
+      ]);
+  });
+
+  it('are found in a text by their encoding, not by words', () => {
+    const text = (body: string): string[] => files(part('text/plain', body));
+    assert.deepEqual(text('begin 644 my scan.pdf\n#86)C\n`\nend'), ['my scan.pdf']);
+    assert.deepEqual(text('=ybegin line=128 size=3 name=scan.pdf\nabc\n=yend'), ['scan.pdf']);
+    const labelled = 'Content-Transfer-Encoding: x-uuencode\n\nbegin 644 a.pdf\n#86)C\n`\nend\n';
+    assert.deepEqual(files(labelled), ['a.pdf']);
+    assert.deepEqual(text('begin 2027 with a plan\nand keep to it'), []);
+    assert.deepEqual(text('-----BEGIN PGP MESSAGE-----\nComment: x\n\nowGbwMvM'), ['opaque']);
+    assert.deepEqual(text('-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU'), []);
+  });
+
+  it('include unnamed text that is not a body, and a signed document', () => {
+    assert.deepEqual(files(multipart('mixed', [part('text/plain', 'x'), part('text/csv', 'a,b')])), [
+      'unnamed.csv',
+    ]);
+    assert.deepEqual(files(binaryPart('application/pkcs7-mime; name=invoice.xml.p7m', 'x')), [
+      'invoice.xml.p7m',
+    ]);
+  });
+
+  it('have every name under which a client may save them, and count once', () => {
+    const cases = [
+      ['application/octet-stream; name="a.pdf"', 'attachment; filename=""'],
+      ['application/octet-stream; name="a.pdf"', 'attachment; filename=ATT00001.bin'],
+      ['application/octet-stream; filename="a.pdf"', 'attachment'],
+      ['application/octet-stream', 'attachment filename="a.pdf"'],
+      ['application/octet-stream', 'filename="a.pdf"'],
+      ['application/octet-stream', "attachment; filename='a.pdf'"],
+      ['application/octet-stream', 'attachment; filename="a.pdf."'],
+      ['application/octet-stream', 'attachment; filename*1="a."; filename*2="pdf"'],
+      ['application/octet-stream; charset=utf-8 name="a.pdf"', 'attachment'],
+      ['application/octet-stream', 'attachment; filename="=?ibm850?B?YS5wZGY=?="'],
+      ['application/octet-stream', 'attachment\nContent-Description: a.pdf'],
+      ['application/octet-stream', 'attachment\nContent-Location: a.pdf'],
+      ['application/pdf', 'attachment; filename=a'],
+    ] as const;
+    for (const [type, disposition] of cases) {
+      const { attachments } = of(binaryPart(type, 'x', `Content-Disposition: ${disposition}`));
+      assert.ok(
+        attachments.some(({ name }) => name === 'a.pdf'),
+        `${type}, ${disposition}`,
+      );
+      assert.equal(attachments.filter(({ isInside }) => !isInside).length, 1);
+    }
+    const usual = binaryPart('image/jpeg; name=a.JPG', 'x', 'Content-Disposition: inline; filename=ab.jpg');
+    assert.deepEqual(files(usual), ['ab.jpg']);
+  });
+
+  it('have the type that their extension implies, and the reverse', () => {
+    assert.deepEqual(of(binaryPart('application/octet-stream; name=a.PDF', 'x')).attachments, [
+      { name: 'a.PDF', type: 'application/octet-stream' },
+      { name: 'a.PDF', type: 'application/pdf', isInside: true },
+    ]);
+    assert.deepEqual(files(binaryPart('application/vnd.ms-excel', 'x')), ['unnamed.xls']);
+  });
+
+  it('are opaque where only a lenient client finds them', () => {
+    const closed = part('multipart/mixed; boundary=b', '--b\n\nHello\n--b--\n');
+    assert.deepEqual(files(`${closed}--b\n${picture}\n--b--\n`), ['opaque']);
+    assert.deepEqual(files(`${closed}Scanned for viruses\n--b--\n`), []);
+    assert.deepEqual(files(binaryPart('application/octet-stream;\nname=a.pdf', 'content')), ['opaque']);
+  });
+
+  it('are not suspected in the header that a bounce returns', () => {
+    const returned = part('message/rfc822', part('multipart/mixed; boundary=gone', ''));
+    assert.ok(!files(multipart('report', [part('text/plain', 'x'), returned])).includes('opaque'));
+  });
+
+  it('are opaque beyond the limit for encoded messages', () => {
+    const encoded = binaryPart('message/rfc822; name=a.eml', part('text/plain', 'x'));
+    assert.deepEqual(files(multipart('mixed', Array(51).fill(encoded))).slice(49), ['a.eml', 'opaque']);
+  });
+});
+
+describe('a meeting request', () => {
+  it('may have a logo, a link to a file and an alarm sound', () => {
+    const valarm = ['BEGIN:VALARM', 'ATTACH;VALUE=URI:Chord', 'END:VALARM'];
+    const event = calendar('REQUEST', 'ATTACH;FILENAME="a:b":https://files.example/1', ...valarm);
+    const request = part('text/calendar; method=REQUEST; name=meeting.ics', event);
+    assert.ok(of(multipart('alternative', [related('<img src="cid:logo@x">'), request])).isCalendar);
+    assert.ok(!of(multipart('alternative', [related('<p>Hello</p>'), request])).isCalendar);
+  });
+});
+
+describe('a message from outside', () => {
+  it('is not encrypted if its armour holds only compressed data', () => {
+    assert.ok(!of(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nowGbwMvM')).isEncrypted);
+    assert.ok(of(part('text/plain', '-----BEGIN PGP MESSAGE-----\n\nhQEMA9AU')).isEncrypted);
+  });
+});

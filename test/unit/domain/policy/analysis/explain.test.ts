@@ -1,0 +1,104 @@
+/** The explanation of a decision agrees with the decision itself. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type EvaluatedCondition, explainRules } from '#domain/policy/analysis/explain.ts';
+import { CONDITION_KINDS } from '#domain/policy/conditions/condition.ts';
+import { compileDefinitions } from '#domain/policy/conditions/rule-set-definitions.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { chooseRule, compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+
+const mail = {
+  zone: 'inside',
+  listener: 'inside',
+  peerTls: false,
+  sender: 'bounces@example.org',
+  author: 'alice@example.org',
+  subject: 'Offer {4711}',
+  sizeBytes: 12_000,
+  attachments: [{ name: 'Plan.pdf', type: 'application/pdf' }],
+  priority: 'normal',
+  sensitivity: null,
+  labels: [],
+  receivedAtMs: 0,
+  commands: new Set(),
+  header: (name: string) => (name === 'X-Long' ? ['x'.repeat(5000)] : []),
+} as unknown as MailFacts;
+
+const recipient = {
+  address: 'bob@partner.example',
+  isOurs: false,
+  possible: { smime: true, openpgp: false, pdf: true },
+} as unknown as RecipientFacts;
+
+function createRuleSet(...conditions: object[]): RuleSet {
+  const rules = conditions.map((when, i) => ({
+    name: `${i}`,
+    when,
+    passes: [{ actions: [{ do: 'hold' }] }],
+  }));
+  const read = parseRuleSet({ version: 1, rules });
+  assert.ok('book' in read, JSON.stringify(read));
+  return read.book;
+}
+
+const saw = (when: object): string => {
+  const asked = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
+  assert.ok(asked && 'saw' in asked);
+  return asked.saw;
+};
+
+describe('an explanation', () => {
+  it('names the value that each condition tested', () => {
+    assert.equal(saw({ sender: 'ceo@example.org' }), 'bounces@example.org, alice@example.org');
+    assert.equal(saw({ recipient: 'ceo@example.org' }), 'bob@partner.example');
+    assert.equal(saw({ subjectContains: 'x' }), 'Offer {4711}');
+    assert.equal(saw({ possible: 'none' }), 'smime, pdf');
+    assert.equal(saw({ attachment: { any: false } }), 'Plan.pdf (application/pdf)');
+    assert.equal(saw({ isSigned: true }), 'no');
+    assert.equal(saw({ header: { name: 'X-None' } }), '');
+    assert.equal(saw({ header: { name: 'X-Long' } }).length, 301);
+  });
+
+  it('lists all evaluated rules, up to the one that applies', () => {
+    const ruleSet = createRuleSet(
+      { all: [{ direction: 'outgoing' }, { not: { possible: 'smime' } }] },
+      { any: [{ direction: 'incoming' }, { sizeOver: 10_000 }] },
+      { always: true },
+    );
+    const asked = explainRules(ruleSet, mail, recipient);
+    assert.deepEqual(
+      asked.map(({ rule, holds }) => [rule, holds]),
+      [
+        ['0', false],
+        ['1', true],
+      ],
+    );
+    assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, '1');
+    const answers = (condition: EvaluatedCondition): unknown =>
+      'members' in condition
+        ? [condition.group, condition.holds, ...condition.members.map(answers)]
+        : condition.holds;
+    assert.deepEqual(answers(asked[0]!.when), ['all', false, true, ['not', false, true]]);
+  });
+
+  it('continues past a rule from which an operator released the message', () => {
+    const asked = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
+    assert.deepEqual(
+      asked.map(({ rule, isLetPast }) => [rule, isLetPast]),
+      [
+        ['0', true],
+        ['1', false],
+      ],
+    );
+  });
+
+  it('has a value to show for every condition kind', () => {
+    for (const [kind, { begin, describeValue }] of Object.entries(CONDITION_KINDS))
+      assert.equal(
+        typeof describeValue(mail, recipient, begin as never, compileDefinitions({ commands: {} })),
+        'string',
+        kind,
+      );
+  });
+});

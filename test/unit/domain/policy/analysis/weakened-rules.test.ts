@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
+import { CONTENT_TEMPLATES, withContentTemplate } from '#domain/policy/templates/content-templates.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
+import { compileRules } from '../facts.ts';
+
+const ENCRYPT = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'hold' };
+const SIGN = { do: 'sign' };
+const IBAN = { content: { detectors: ['iban'], unreadable: 'hold' } };
+const CEO = { sender: 'ceo@example.org' };
+
+/** Each rule is its condition followed by its actions. */
+function warnings(...rules: object[][]): string {
+  const named = rules.map(([when, ...actions], i) => ({ name: `r${i}`, when, passes: [{ actions }] }));
+  return findWeakenedRules(compileRules(named).book)
+    .map(({ message }) => message)
+    .join();
+}
+
+it('names what an earlier rule takes from a later one', () => {
+  for (const [own, actions, loss] of [
+    [SIGN, [ENCRYPT], 'encryption'],
+    [ENCRYPT, [{ do: 'hold' }], 'the block on delivery'],
+    [ENCRYPT, [{ ...ENCRYPT, headers: 'hidden' }], 'the hidden subject'],
+    [ENCRYPT, [{ ...ENCRYPT, methods: ['smime'] }], 'the restriction of encryption methods'],
+    [{ ...ENCRYPT, signIn: ['email'] }, [ENCRYPT], 'the stricter sign-in'],
+    [SIGN, [SIGN, { do: 'scan', infected: 'hold', unscannable: 'hold' }], 'the virus scan'],
+    [SIGN, [SIGN, { do: 'alert', to: ['dpo@example.org'] }], 'the alert'],
+  ] as const)
+    assert.match(
+      warnings([CEO, own], [IBAN, ...actions]),
+      new RegExp(`'r0' weakens .* 'r1'.* loses: ${loss}\\.`),
+    );
+  assert.match(warnings([{ sender: 'example.org' }, SIGN], [CEO, ENCRYPT]), /weakens/);
+});
+
+it('names each rule that is weakened', () => {
+  assert.match(warnings([CEO, SIGN], [{ sizeOver: 9 }, ENCRYPT], [IBAN, ENCRYPT]), /'r1'.*'r2'/);
+});
+
+it('says when a later rule overrides a requested one', () => {
+  assert.match(warnings([{ sensitivity: 'private' }, ENCRYPT], [IBAN, { do: 'hold' }]), /would weaken/);
+});
+
+it('accepts exceptions and unrelated rules', () => {
+  for (const later of [
+    { direction: 'outgoing' },
+    { sender: 'example.org' },
+    { sender: 'cfo@example.org' },
+    { all: [IBAN, { not: CEO }] },
+  ])
+    assert.equal(warnings([CEO, SIGN], [later, ENCRYPT]), '');
+  assert.equal(warnings([IBAN, ENCRYPT], [CEO, SIGN]), '');
+});
+
+it('is silent for every template, with all content rules enforced', () => {
+  const templates = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
+  for (const template of [DEFAULT_RULE_SET, ...templates]) {
+    const full = CONTENT_TEMPLATES.reduce((ruleSet, name) => withContentTemplate(ruleSet, name)!, template);
+    assert.deepEqual(
+      findWeakenedRules({ ...full, rules: full.rules.map((rule) => ({ ...rule, monitor: false })) }),
+      [],
+    );
+  }
+});

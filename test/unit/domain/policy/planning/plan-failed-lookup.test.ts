@@ -1,0 +1,110 @@
+/** A failed key or revocation lookup is never taken for a missing key. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { FailedLookup, MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { compileRules, mail, partner } from '../facts.ts';
+
+const failure: FailedLookup = { failure: 'key-lookup-failed', methods: ['smime'], why: 'Server: status 429' };
+const keyless: RecipientFacts = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
+const failed: RecipientFacts = { ...keyless, failedLookups: [failure] };
+const bounced = { kind: 'back-to-sender', failure: 'key-lookup-failed', text: '' };
+
+const encrypt = (otherwise: string, ...methods: string[]): object => ({ do: 'encrypt', methods, otherwise });
+const rule = (actions: object[], when: object = { direction: 'outgoing' }): object => ({
+  name: Object.keys(when).join(),
+  when,
+  passes: [{ actions }],
+});
+
+function planOf(
+  rules: object[],
+  recipient: RecipientFacts,
+  others: RecipientFacts[] = [],
+  facts: MailFacts = mail,
+): RecipientPlan {
+  const compiled = compileRules(rules);
+  const view = {
+    mail: facts,
+    recipients: [recipient],
+    others,
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
+  };
+  return decide(() => compiled, view)[0]!;
+}
+
+describe('after a failed lookup, a message', () => {
+  it('waits, and is then bounced with the true reason instead of being sent unencrypted', () => {
+    for (const otherwise of ['clear', 'back-to-sender']) {
+      const plan = planOf([rule([encrypt(otherwise, 'smime')])], failed);
+      assert.deepEqual(
+        [formatReason(plan.awaitsLookup ?? ''), plan.copies, plan.end],
+        ['key lookup failed: Server: status 429', [], bounced],
+      );
+    }
+  });
+
+  it('is not sent unencrypted by a rule for recipients without a key', () => {
+    const rules = [rule([encrypt('hold', 'smime')], { possible: 'smime' }), rule([{ do: 'nothing' }])];
+    assert.equal(planOf(rules, keyless).copies.length, 1);
+    assert.deepEqual(planOf(rules, failed).end, bounced);
+  });
+
+  it('is not forwarded unencrypted', () => {
+    const other = { ...failed, address: 'other@partner.example' };
+    const rules = [rule([encrypt('clear', 'smime'), { do: 'forward', to: [other.address] }])];
+    assert.deepEqual(planOf(rules, partner, [other]).end, bounced);
+  });
+
+  it('waits for the certificate of a delegate', () => {
+    const reader = { ...failed, address: 'deputy@example.org', withPrivate: true, isAddressed: false };
+    const absent = { ...partner, absent: { alone: true, readers: [reader] } };
+    assert.ok(planOf([rule([encrypt('clear', 'smime')])], absent).awaitsLookup);
+  });
+
+  it('is quarantined if it has no sender', () => {
+    const plan = planOf([rule([encrypt('clear', 'smime')])], failed, [], {
+      ...mail,
+      sender: null,
+      author: null,
+    });
+    assert.deepEqual([plan.copies, plan.end.kind], [[], 'hold']);
+  });
+
+  it('waits before it falls back to a PDF or the quarantine', () => {
+    const withPdf = { ...failed, possible: { ...failed.possible, pdf: true } };
+    const pdf = planOf([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
+    assert.deepEqual([pdf.awaitsLookup !== undefined, pdf.copies[0]?.protection.encrypt], [true, 'pdf']);
+    const quarantined = planOf([rule([encrypt('hold', 'smime')])], failed);
+    assert.deepEqual([quarantined.awaitsLookup !== undefined, quarantined.end.kind], [true, 'hold']);
+  });
+
+  it('is sent unencrypted after the wait if the administrator allows it, and the trace says so', () => {
+    const allowed: RecipientFacts = { ...keyless, failedLookups: [{ ...failure, allowsUnencrypted: true }] };
+    const plan = planOf([rule([encrypt('clear', 'smime')])], allowed);
+    assert.deepEqual([plan.awaitsLookup !== undefined, plan.end.kind], [true, 'delivered']);
+    assert.match(plan.reasons.map(formatReason).join(), /sent unencrypted after a failed lookup/);
+  });
+
+  it('is never sent unencrypted if the recipient is known to use a key', () => {
+    const allowed = { ...failure, allowsUnencrypted: true } as const;
+    const known: RecipientFacts = { ...keyless, failedLookups: [allowed, { ...allowed, isKeyKnown: true }] };
+    const plan = planOf([rule([encrypt('clear', 'smime')])], known);
+    assert.deepEqual(
+      [plan.awaitsLookup !== undefined, plan.copies, plan.end.kind],
+      [true, [], 'back-to-sender'],
+    );
+  });
+
+  it('does not wait if the key would change nothing, or another key protects as well', () => {
+    assert.equal(planOf([rule([{ do: 'nothing' }])], failed).awaitsLookup, undefined);
+    assert.equal(planOf([rule([encrypt('clear', 'openpgp')])], failed).awaitsLookup, undefined);
+    const withKey = { ...failed, possible: { ...failed.possible, openpgp: true } };
+    assert.equal(planOf([rule([encrypt('clear', 'smime', 'openpgp')])], withKey).awaitsLookup, undefined);
+  });
+});

@@ -1,0 +1,164 @@
+/** Missing directory data never removes protection. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { explainRules } from '#domain/policy/analysis/explain.ts';
+import type { PendingDirectoryLookup, RecipientFacts, UserFacts } from '#domain/policy/facts.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import {
+  type DecisionRecord,
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
+import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { candidateRules } from '#domain/policy/rules/candidate-rules.ts';
+import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
+import { compileRules, mail, partner } from '../facts.ts';
+
+const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+const PLAIN = { do: 'nothing' };
+const BOARD = { group: { of: 'sender', is: 'Board' } };
+const rule = (name: string, when: object, ...actions: object[]): object => ({
+  name,
+  when,
+  passes: [{ actions }],
+});
+
+const silent: PendingDirectoryLookup = {
+  addresses: ['alice@example.org'],
+  because: 'silent',
+  directory: 'office',
+  otherwise: 'hold',
+  waitMs: 600_000,
+};
+const unknown = (change: Partial<PendingDirectoryLookup> = {}, groups: string[] = []): UserFacts => ({
+  attributes: {},
+  groups,
+  unknown: { ...silent, ...change },
+});
+
+const viewOf = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
+  mail: { ...mail, senderPerson },
+  recipients: [recipient],
+  past: [],
+  isPortalCopy: false,
+  wordsGiven: [],
+});
+
+const planned = (rules: object[], user: UserFacts, recipient?: RecipientFacts): RecipientPlan =>
+  decide(() => compileRules(rules), viewOf(user, recipient))[0]!;
+
+const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
+/** Non-members must encrypt, so here group membership means less protection. */
+const SPARES = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+
+describe('a user whose directory does not respond', () => {
+  it('causes a message to wait and then be quarantined, whichever way round the rule is written', () => {
+    for (const rules of [ENCRYPTS, SPARES]) {
+      const plan = planned(rules, unknown());
+      assert.equal(plan.end.kind, 'hold');
+      assert.match(plan.end.kind === 'hold' ? plan.end.reason : '', /^person-unknown: the directory office /);
+      assert.equal(plan.inDoubt?.waitMs, 600_000);
+      assert.equal(plan.copies.length, 0);
+    }
+  });
+
+  it('gets the strictest of the candidate rules, if so configured', () => {
+    for (const rules of [ENCRYPTS, SPARES]) {
+      const plan = planned(rules, unknown({ otherwise: 'strictest' }));
+      assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
+      assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
+    }
+    const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
+    assert.equal(planned(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
+  });
+
+  it('prefers encryption to the recipient’s mail client over a key that the gateway holds', () => {
+    const client = {
+      possible: { smime: true, openpgp: false },
+      impossibleBecause: { smime: '', openpgp: '' },
+    };
+    const colleague: RecipientFacts = { ...partner, isOurs: true, client };
+    const rules = [
+      rule('board', BOARD, ENCRYPT),
+      rule('rest', { always: true }, { ...ENCRYPT, to: 'client' }),
+    ];
+    const plan = planned(rules, unknown({ otherwise: 'strictest' }), colleague);
+    assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
+  });
+
+  it('causes a quarantine if no rule is strictest in every respect', () => {
+    const archive = { do: 'forward', to: ['archive@example.org'] };
+    const rules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, { do: 'sign' }, archive)];
+    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
+  });
+
+  it('does not delay a message that all candidate rules treat alike, or one from a known group member', () => {
+    const same = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
+    assert.equal(planned(same, unknown()).end.kind, 'delivered');
+    const inside = { all: [{ direction: 'internal' }, BOARD] };
+    const elsewhere = planned(
+      [rule('inside', inside, ENCRYPT), rule('rest', { always: true }, PLAIN)],
+      unknown(),
+    );
+    assert.equal(elsewhere.rule, 'rest');
+    assert.equal(planned(ENCRYPTS, unknown({}, ['Board'])).rule, 'board');
+    assert.equal(planned(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
+  });
+
+  it('stays unknown under `not`', () => {
+    const rules = [rule('others', { not: BOARD }, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+    assert.equal(planned(rules, unknown()).end.kind, 'hold');
+    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
+  });
+
+  it('is looked up only if the result matters', () => {
+    const sides = (rules: object[]): string[] => [
+      ...candidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
+        .unknownParties,
+    ];
+    assert.deepEqual(sides(ENCRYPTS), ['sender']);
+    assert.deepEqual(sides([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS]), []);
+    const decided = { any: [BOARD, { direction: 'outgoing' }] };
+    assert.deepEqual(sides([rule('any', decided, ENCRYPT)]), []);
+    assert.deepEqual(sides([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]), []);
+  });
+
+  it('causes the forwarding targets of all candidate rules to be looked up', () => {
+    const to = (address: string): object[] => [PLAIN, { do: 'forward', to: [address] }];
+    const rules = [
+      rule('a', BOARD, ...to('a@example.org')),
+      rule('b', { always: true }, ...to('b@example.org')),
+    ];
+    const named = referencedAddresses(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, []);
+    assert.deepEqual(named, ['a@example.org', 'b@example.org']);
+  });
+
+  it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
+    const user = unknown();
+    const [asked] = explainRules(compileRules(ENCRYPTS).book, { ...mail, senderPerson: user }, partner);
+    assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
+    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), viewOf(user), []);
+    const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));
+    assert.deepEqual(
+      decide(() => compileRules(ENCRYPTS), record.view),
+      plans,
+    );
+  });
+});
+
+describe('a rule that combines a directory condition with an authentication check', () => {
+  for (const check of ['spf', 'dkim', 'dmarc']) {
+    it(`gets its lookup before the ${check} result is known`, () => {
+      const rules = compileRules([
+        rule('Board', { all: [{ [check]: 'pass' }, BOARD] }, ENCRYPT),
+        rule('Rest', { always: true }, PLAIN),
+      ]);
+      const facts = { ...mail, senderPerson: unknown({ because: 'not-asked' }) };
+      assert.deepEqual(requiredDirectoryLookups(rules, facts, partner, []), ['alice@example.org']);
+    });
+  }
+});

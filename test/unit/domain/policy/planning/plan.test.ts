@@ -1,0 +1,447 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+
+const mail: MailFacts = {
+  zone: 'inside',
+  listener: 'inside',
+  peerTls: false,
+  receivedAtMs: 0,
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  whyNotOurs: '',
+  isBounce: false,
+  senderIsOurs: true,
+  senderEnrolled: false,
+  subject: 'Hello',
+  sizeBytes: 1000,
+  attachments: [],
+  priority: 'normal',
+  sensitivity: null,
+  labels: [],
+  isEncrypted: false,
+  isSigned: false,
+  isCalendar: false,
+  isSealed: false,
+  commands: new Set(),
+  header: () => [],
+};
+const partner: RecipientFacts = {
+  address: 'bob@partner.example',
+  isOurs: false,
+  enrolled: false,
+  possible: { smime: true, openpgp: true, pdf: true },
+  impossibleBecause: { smime: '', openpgp: '', pdf: '' },
+  hasPdfPassword: false,
+};
+const nobody: RecipientFacts = {
+  ...partner,
+  possible: { smime: false, openpgp: false, pdf: true },
+  impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
+};
+const colleague: RecipientFacts = { ...partner, address: 'carol@example.org', isOurs: true };
+const defaults = compileRuleSet(DEFAULT_RULE_SET);
+
+function compileRules(rules: unknown[], commands = {}) {
+  const read = parseRuleSet({ version: 1, commands, rules });
+  assert.ok('book' in read, JSON.stringify(read));
+  return compileRuleSet(read.book);
+}
+
+describe('a reply to a message from the contact page', () => {
+  const reply: MailFacts = { ...mail, isVisitorReply: true };
+  const visitor = { ...nobody, possible: { ...nobody.possible, webmail: true } };
+  const planWith = (actions: unknown[], recipient: RecipientFacts = visitor) =>
+    planRecipient(
+      compileRules([{ name: 'all', when: { always: true }, passes: [{ actions }] }]),
+      reply,
+      recipient,
+    );
+  const ifPossible = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
+
+  it('goes to webmail, with an emailed code, if its rule would send it unencrypted', () => {
+    for (const actions of [[{ do: 'nothing' }], [{ do: 'sign' }], [ifPossible]]) {
+      const { encrypt, signIn } = planWith(actions).copies[0]?.protection ?? {};
+      assert.deepEqual([encrypt, signIn], ['webmail', ['email']]);
+    }
+  });
+
+  it('uses a known key, and bounces if nothing can protect it', () => {
+    assert.equal(planWith([{ do: 'nothing' }], partner).copies[0]?.protection.encrypt, 'smime');
+    const { copies, end } = planWith([ifPossible], nobody);
+    assert.deepEqual([copies, end.kind], [[], 'back-to-sender']);
+  });
+
+  it('never weakens a rule, and leaves internal mail alone', () => {
+    assert.equal(planWith([{ ...ifPossible, otherwise: 'hold' }]).end.kind, 'hold');
+    assert.equal(planWith([{ do: 'delete' }]).end.kind, 'deleted');
+    const byPassword = planWith([{ ...ifPossible, methods: ['webmail'] }]).copies[0]?.protection;
+    assert.deepEqual([byPassword?.encrypt, byPassword?.signIn ?? ['password']], ['webmail', ['password']]);
+    assert.equal(planWith([{ do: 'nothing' }], colleague).copies[0]?.untouched, true);
+  });
+});
+
+describe('the default rule set', () => {
+  it('signs and encrypts outgoing mail with the first possible method', () => {
+    const plan = planRecipient(defaults, mail, partner);
+    assert.equal(plan.rule, 'Outgoing');
+    assert.deepEqual(plan.copies[0]?.protection, {
+      sign: 'smime',
+      signForm: 'clear',
+      encrypt: 'smime',
+      headers: 'copied',
+    });
+    const openpgp = planRecipient(defaults, mail, {
+      ...partner,
+      possible: { smime: false, openpgp: true, pdf: true },
+    });
+    assert.equal(openpgp.copies[0]?.protection.encrypt, 'openpgp');
+    assert.equal(openpgp.copies[0]?.protection.sign, 'openpgp');
+  });
+
+  it('uses the format that an operator chose for a partner, and never reveals a subject that a rule hides', () => {
+    const protectionFor = (form: RecipientFacts['form'], headers: string) => {
+      const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers };
+      const actions = [{ do: 'sign', form: 'clear' }, encrypt];
+      const rules = compileRules([{ name: 'out', when: { always: true }, passes: [{ actions }] }]);
+      const protection = planRecipient(rules, mail, { ...partner, form }).copies[0]?.protection;
+      return [protection?.signForm, protection?.headers];
+    };
+    assert.deepEqual(protectionFor({ signForm: 'opaque', headers: 'hidden' }, 'copied'), [
+      'opaque',
+      'hidden',
+    ]);
+    assert.deepEqual(protectionFor({ signForm: 'opaque' }, 'hidden'), ['opaque', 'hidden']);
+    assert.deepEqual(protectionFor({}, 'copied'), ['clear', 'copied']);
+  });
+
+  it('bounces with the reason instead of sending unencrypted when no method is possible', () => {
+    const plan = planRecipient(defaults, mail, nobody);
+    assert.deepEqual(plan.copies, []);
+    assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'recipient-key-missing', text: '' });
+    assert.ok(plan.reasons.some((r) => formatReason(r).includes('no certificate')));
+  });
+
+  it('quarantines a bounce that cannot be encrypted, because it may quote plaintext and cannot itself be bounced', () => {
+    const bounce = { ...mail, sender: null, author: null, isBounce: true, senderIsOurs: false };
+    assert.equal(planRecipient(defaults, bounce, nobody).end.kind, 'hold');
+  });
+
+  it('treats a reply without an envelope sender as a message from its author', () => {
+    const away = { ...mail, sender: null };
+    assert.equal(planRecipient(defaults, away, partner).copies[0]?.protection.sign, 'smime');
+    assert.equal(planRecipient(defaults, away, nobody).end.kind, 'back-to-sender');
+  });
+
+  it('does not encrypt what the client has already encrypted', () => {
+    const plan = planRecipient(defaults, { ...mail, isEncrypted: true }, nobody);
+    assert.equal(plan.end.kind, 'delivered');
+    assert.equal(plan.copies[0]?.protection.encrypt, null);
+    assert.equal(plan.copies[0]?.protection.sign, 'smime');
+  });
+
+  it('does not sign what the client has already signed, but signs the cover message of its PDF', () => {
+    const encrypt = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'back-to-sender' };
+    const rules = compileRules([
+      { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }, encrypt] }] },
+    ]);
+    const signs = (recipient: RecipientFacts) =>
+      planRecipient(rules, { ...mail, isSigned: true }, recipient).copies[0]?.protection.sign;
+    assert.equal(signs(partner), null);
+    assert.equal(signs(nobody), 'smime');
+  });
+
+  it('decrypts and verifies incoming mail, and leaves internal mail unchanged', () => {
+    const incoming = planRecipient(
+      defaults,
+      { ...mail, zone: 'outside', sender: 'bob@partner.example' },
+      colleague,
+    );
+    assert.equal(incoming.copies[0]?.decrypt, true);
+    assert.ok(incoming.copies[0]?.verify);
+    assert.equal(planRecipient(defaults, mail, colleague).copies[0]?.untouched, true);
+  });
+
+  it('encrypts but does not sign a message from an external author', () => {
+    const passedOn = { ...mail, sender: 'mallory@evil.example', author: null, senderIsOurs: false };
+    const plan = planRecipient(defaults, passedOn, partner);
+    assert.deepEqual(plan.end, { kind: 'delivered' });
+    const { sign, encrypt } = plan.copies[0]?.protection ?? {};
+    assert.deepEqual([sign, encrypt], [null, 'smime']);
+  });
+
+  it('does not sign mail that does not come from inside', () => {
+    const rules = compileRules([
+      { name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
+    ]);
+    const plan = planRecipient(rules, { ...mail, zone: 'outside', author: null }, colleague);
+    assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'sender-not-ours', text: '' });
+  });
+
+  it('says why a partner may not be able to accept a meeting request', () => {
+    const reasons = (m: MailFacts): string =>
+      planRecipient(defaults, m, partner).reasons.map(formatReason).join('\n');
+    assert.match(reasons({ ...mail, isCalendar: true }), /calendars cannot process one/);
+    assert.doesNotMatch(reasons(mail), /calendars/);
+  });
+
+  it('never relays mail from outside to outside', () => {
+    assert.equal(planRecipient(defaults, { ...mail, zone: 'outside' }, partner).end.kind, 'hold');
+  });
+});
+
+describe('rules', () => {
+  it('are evaluated in order for each recipient, and the first match applies', () => {
+    const rules = compileRules([
+      { name: 'bob', when: { recipient: '*@partner.example' }, passes: [{ actions: [{ do: 'hold' }] }] },
+      { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
+    ]);
+    assert.equal(planRecipient(rules, mail, partner).rule, 'bob');
+    assert.equal(planRecipient(rules, mail, colleague).rule, 'rest');
+  });
+
+  it('are skipped for a released message only as long as they have a hold action', () => {
+    const rest = { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] };
+    const withActions = (actions: unknown) =>
+      compileRules([{ name: 'one', when: { always: true }, passes: [{ actions }] }, rest]);
+    assert.equal(planRecipient(withActions([{ do: 'hold' }]), mail, partner, ['one']).rule, 'rest');
+    assert.equal(planRecipient(withActions([{ do: 'hold' }]), mail, partner, ['another']).end.kind, 'hold');
+    // The rule has changed since, and its new actions must not be skipped.
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
+    assert.equal(planRecipient(withActions([encrypt]), mail, nobody, ['one']).end.kind, 'hold');
+  });
+
+  it('may have several passes: an archive copy first, then the delivery', () => {
+    const rules = compileRules([
+      {
+        name: 'archive',
+        when: { always: true },
+        passes: [
+          { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] },
+          { actions: [{ do: 'sign' }, { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }] },
+        ],
+      },
+    ]);
+    const plan = planRecipient(rules, mail, partner);
+    assert.deepEqual(
+      plan.copies.map((c) => c.deliverTo),
+      ['archive@example.org', 'bob@partner.example'],
+    );
+  });
+
+  it('send unencrypted only if the rule says so, and the trace records it', () => {
+    const rules = compileRules([
+      {
+        name: 'clear',
+        when: { always: true },
+        passes: [{ actions: [{ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }] }],
+      },
+    ]);
+    const plan = planRecipient(rules, mail, nobody);
+    assert.equal(plan.copies[0]?.protection.encrypt, null);
+    assert.ok(
+      plan.reasons
+        .map(formatReason)
+        .includes('no encryption possible; the rule sends the message unencrypted'),
+    );
+  });
+
+  it('bounce a message that matches none of them', () => {
+    assert.equal(planRecipient(compileRules([]), mail, partner).end.kind, 'back-to-sender');
+    // A message released from quarantine was meant to be delivered.
+    assert.equal(planRecipient(compileRules([]), mail, partner, ['gone']).end.kind, 'hold');
+  });
+});
+
+const holds = (when: unknown, m: Partial<MailFacts> = {}, r: Partial<RecipientFacts> = {}): boolean => {
+  const rules = compileRules([{ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] }], {
+    secure: 'secure',
+  });
+  return planRecipient(rules, { ...mail, ...m }, { ...partner, ...r }).rule === 'x';
+};
+
+describe('conditions', () => {
+  it('combine in all, any and not', () => {
+    assert.ok(holds({ all: [{ direction: 'outgoing' }, { not: { isSigned: true } }] }));
+    assert.ok(holds({ any: [{ isSigned: true }, { isEncrypted: false }] }));
+    assert.ok(!holds({ all: [{ always: true }, { any: [] }] }));
+  });
+
+  it('compare texts as people see them, despite decomposed letters from macOS and special spaces and hyphens from Word and the web', () => {
+    for (const subject of ['Geha\u0308lter', 'GEHA\u0308LTER 2026', 'Ge\u00adhälter']) {
+      const attachments = [{ name: `${subject}.xlsx`, type: 'application/octet-stream' }];
+      assert.ok(holds({ subjectContains: 'gehälter' }, { subject }), subject);
+      for (const text of ['*gehälter*', '/gehälter/']) {
+        assert.ok(holds({ attachment: { name: text } }, { attachments }), `${text}: ${subject}`);
+        assert.ok(holds({ header: { name: 'X-A', matches: text } }, { header: () => [subject] }));
+      }
+    }
+    for (const subject of ['Operation\u00a0Sunrise', 'Operation   Sunrise', 'Operation \u200bSunrise'])
+      assert.ok(holds({ subjectContains: 'operation sunrise' }, { subject }), subject);
+    assert.ok(holds({ subjectContains: 'Geha\u0308lter' }, { subject: 'Gehälter' }));
+    assert.ok(!holds({ subjectContains: '\u200b' }, { subject: 'Lunch' }));
+    assert.ok(holds({ header: { name: 'X-A', matches: '/\u200b/' } }, { header: () => ['a\u200bb'] }));
+    assert.ok(!holds({ subjectContains: 'Gehälter' }, { subject: 'Gehalter' }));
+  });
+
+  it('match addresses by text, wildcard, domain, subdomain and regular expression', () => {
+    assert.ok(holds({ recipient: 'BOB@partner.example' }));
+    assert.ok(holds({ recipient: 'partner.example' }));
+    assert.ok(holds({ recipient: '@partner.example' }));
+    assert.ok(!holds({ recipient: '.partner.example' }));
+    assert.ok(holds({ recipient: '.partner.example' }, {}, { address: 'x@mail.partner.example' }));
+    assert.ok(holds({ sender: ['nobody', 'al?ce@*'] }));
+    assert.ok(holds({ recipient: '/^b.b@/' }));
+    assert.ok(!holds({ recipient: 'ob@partner.example' }));
+  });
+
+  it('test whether the sender and the recipient are enrolled', () => {
+    assert.ok(!holds({ enrolled: 'sender' }));
+    assert.ok(holds({ enrolled: 'sender' }, { senderEnrolled: true }));
+    assert.ok(!holds({ enrolled: 'recipient' }, { senderEnrolled: true }));
+    assert.ok(holds({ enrolled: 'recipient' }, {}, { enrolled: true }));
+  });
+
+  it('test the attributes and groups of the sender and the recipient, under any alias of an attribute', () => {
+    const user = { attributes: { department: ['HR', 'Payroll'] }, groups: ['Board', 'All staff'] };
+    const senderPerson = user;
+    const hr = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
+      attribute: { of, name, matches },
+    });
+    assert.ok(!holds(hr('department')));
+    for (const name of ['department', 'Department', 'Abteilung', 'afdeling'])
+      assert.ok(holds(hr(name), { senderPerson }), name);
+    assert.ok(holds(hr('department', ['Sales', 'pay*']), { senderPerson }));
+    assert.ok(!holds(hr('department', 'H'), { senderPerson }));
+    assert.ok(!holds(hr('constructor', '*'), { senderPerson }));
+    assert.ok(!holds(hr('department', 'hr', 'recipient'), { senderPerson }));
+    assert.ok(holds(hr('department', 'hr', 'recipient'), {}, { person: user }));
+    assert.ok(holds({ group: { of: 'sender', is: ['Management', 'board'] } }, { senderPerson }));
+    assert.ok(!holds({ group: { of: 'sender', is: 'staff' } }, { senderPerson }));
+    assert.ok(holds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));
+  });
+
+  it('test the properties of the message', () => {
+    assert.ok(holds({ command: 'secure' }, { commands: new Set(['secure']) }));
+    assert.ok(!holds({ command: 'secure' }));
+    assert.ok(holds({ subjectContains: 'hell' }));
+    assert.ok(holds({ sizeOver: 999 }));
+    assert.ok(!holds({ sizeOver: 1000 }));
+    const attachments = [{ name: 'plan.PDF', type: 'application/pdf' }];
+    assert.ok(holds({ attachment: { any: true } }, { attachments }));
+    assert.ok(holds({ attachment: { name: '*.pdf' } }, { attachments }));
+    assert.ok(!holds({ attachment: { type: 'image/*' } }, { attachments }));
+    assert.ok(!holds({ attachment: { countOver: 1 } }, { attachments }));
+    const inside = { name: 'tool.exe', type: 'application/x-msdownload', isInside: true };
+    const forwarded = { attachments: [{ name: '', type: 'message/rfc822' }, inside] };
+    assert.ok(holds({ attachment: { name: '*.exe' } }, forwarded));
+    assert.ok(!holds({ attachment: { countOver: 1 } }, forwarded));
+    assert.ok(holds({ header: { name: 'X-Class', matches: 'secret*' } }, { header: () => ['Secret stuff'] }));
+    assert.ok(holds({ possible: 'none' }, {}, { possible: { smime: false, openpgp: false, pdf: true } }));
+    assert.ok(holds({ possible: 'pdf' }));
+    assert.ok(holds({ pdfPassword: false }));
+    assert.ok(!holds({ pdfPassword: true }));
+    assert.ok(holds({ listener: 'inside' }));
+    assert.ok(holds({ submittedBy: 'scanner-*' }, { submittedBy: 'scanner-3' }));
+    assert.ok(!holds({ submittedBy: '*' }));
+    assert.ok(holds({ nullSender: false }));
+  });
+});
+
+describe('an invalid rule set', () => {
+  const problemsOf = (input: unknown): string => {
+    const read = parseRuleSet(input);
+    assert.ok('problems' in read);
+    return read.problems.map((p) => `${p.path}: ${p.message}`).join('; ');
+  };
+  const rule = (when: unknown, actions: unknown[]) => ({
+    version: 1,
+    rules: [{ name: 'a', when, passes: [{ actions }] }],
+  });
+
+  it('is rejected with the location and the reason', () => {
+    assert.match(
+      problemsOf(rule({ command: 'gone' }, [{ do: 'hold' }])),
+      /rules\.0\.when: unknown command 'gone'/,
+    );
+    assert.match(
+      problemsOf(rule({ always: true }, [{ do: 'hold' }, { do: 'sign' }])),
+      /must be the only action/,
+    );
+    assert.match(problemsOf(rule({ recipient: '/(a+)+$/' }, [{ do: 'hold' }])), /repetition/);
+    assert.match(problemsOf(rule({ recipient: '/(/' }, [{ do: 'hold' }])), /not a regular expression/);
+    assert.match(problemsOf(rule({ recipient: '/a{99999}/' }, [{ do: 'hold' }])), /too many repetitions/);
+    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypt', methods: ['smime'] }])), /otherwise/);
+    const crlf = { do: 'addHeader', name: 'X-A', value: 'a\r\nBcc: x' };
+    assert.match(problemsOf(rule({ always: true }, [crlf])), /line breaks are not allowed/);
+    assert.match(problemsOf({ version: 2, rules: [] }), /version/);
+  });
+
+  it('with a condition that can never match gets a warning but is accepted, as in older versions', () => {
+    const of = (when: unknown): string => {
+      const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
+      return 'book' in read ? read.doubts.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
+    };
+    assert.match(of({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
+    assert.match(of({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);
+    assert.match(of({ attachment: { type: 'pdf' } }), /'pdf' cannot match a media type/);
+    assert.match(
+      of({ attachment: { name: '/\\.(exe|scr$/' } }),
+      /not a regular expression: it can never match/,
+    );
+    assert.match(of({ attachment: { name: '/salary/i' } }), /must begin and end with a slash/);
+    assert.match(of({ attachment: { name: '.pdf' } }), /use '\*\.pdf'/);
+    assert.match(of({ attachment: { type: '/pdf/i' } }), /cannot match a media type/);
+    for (const name of ['*.pdf', '/salary.*/', 'Offer 2026.pdf'])
+      for (const type of ['application/pdf', 'image/*', '*', '/pdf$/'])
+        assert.equal(of({ attachment: { name, type } }), '');
+  });
+
+  it('is rejected with a message that describes the mistake', () => {
+    const of = (when: unknown): string => problemsOf(rule(when, [{ do: 'hold' }]));
+    assert.match(
+      of({ sender: 'a@example.org', subjectContains: 'x' }),
+      /'sender' and 'subjectContains' are two/,
+    );
+    assert.match(of({ any: [{ sendr: 'x' }] }), /^rules\.0\.when\.any\.0: unknown condition 'sendr'$/);
+    assert.match(
+      of({ not: { direction: 'out' } }),
+      /when\.not\.direction: 'out' is not one of outgoing, incoming/,
+    );
+    assert.match(of('direction outgoing'), /a condition is expected/);
+    assert.match(of({ sender: 5 }), /when\.sender: an address or a list/);
+    assert.match(of({ sender: [] }), /when\.sender: is empty/);
+    assert.match(of({ subjectContains: 2024 }), /when\.subjectContains: text is expected.* quotes/);
+    for (const [matches, place] of [
+      [4711, 'matches'],
+      [['x', 4711], 'matches.1'],
+    ] as const) {
+      const costCenter = { attribute: { of: 'sender', name: 'costCenter', matches } };
+      assert.match(of(costCenter), new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`));
+    }
+    assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypted' }])), /unknown action 'encrypted'/);
+    assert.match(problemsOf(null), /a mapping of keys to values is expected/);
+  });
+});
+
+describe('a signature timestamp', () => {
+  const actions = [
+    { do: 'sign', timeStamp: 'required' },
+    { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'clear' },
+  ];
+  const rules = compileRules([{ name: 'Stamped', when: { always: true }, passes: [{ actions }] }]);
+  it('is planned for S/MIME, and reported as unsupported for OpenPGP', () => {
+    const smime = planRecipient(rules, mail, partner);
+    assert.equal(smime.copies[0]?.protection.timeStamp, 'required');
+    assert.ok(smime.reasons.map(formatReason).includes('timestamp: required'));
+    const possible = { smime: false, openpgp: true, pdf: false };
+    const openpgp = planRecipient(rules, mail, { ...partner, possible });
+    assert.equal(openpgp.copies[0]?.protection.timeStamp, undefined);
+    assert.ok(openpgp.reasons.map(formatReason).includes('no timestamp: only S/MIME supports timestamps'));
+  });
+});

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+
+const mail = {
+  zone: 'inside',
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  senderIsOurs: true,
+  commands: new Set(),
+  isBounce: false,
+  header: () => [],
+  attachments: [],
+} as unknown as MailFacts;
+const partner: RecipientFacts = {
+  address: 'bob@partner.example',
+  isOurs: false,
+  enrolled: false,
+  possible: { smime: false, openpgp: false, pdf: true },
+  impossibleBecause: { smime: 'none', openpgp: 'none', pdf: '' },
+  hasPdfPassword: false,
+};
+
+function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> = {}, facts = mail) {
+  const read =
+    rules === null ? { book: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
+  assert.ok('book' in read, JSON.stringify(read));
+  return requiredKeys(compileRuleSet(read.book), facts, { ...partner, ...change }, []);
+}
+const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
+const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
+
+describe('a missing key', () => {
+  it("is discovered if the rule does not allow the kind of the recipient's own key", () => {
+    const own = { possible: { smime: true, openpgp: false, pdf: true }, mayUseDomainKey: true } as const;
+    const rules = (...methods: string[]) => [rule({ always: true }, encrypt(...methods))];
+    assert.deepEqual(asked(rules('openpgp'), own), ['openpgp']);
+    assert.deepEqual(asked(rules('openpgp', 'smime'), own), []);
+    assert.deepEqual(asked(rules('openpgp'), { possible: own.possible }), []);
+  });
+
+  it('is looked up if a rule would encrypt with it, even one that falls back to sending unencrypted', () => {
+    assert.deepEqual(asked(null), ['smime', 'openpgp']);
+    assert.deepEqual(asked([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);
+  });
+
+  it('is looked up if a condition tests for it', () => {
+    const rules = [
+      rule({ possible: 'smime' }, encrypt('smime')),
+      { ...rule({ always: true }, { do: 'nothing' }), name: 'last' },
+    ];
+    assert.deepEqual(asked(rules), ['smime']);
+  });
+
+  it('is not looked up if the decision does not depend on it', () => {
+    assert.deepEqual(asked([rule({ always: true }, { do: 'nothing' })]), []);
+    assert.deepEqual(asked([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
+    assert.deepEqual(asked(null, { isOurs: true }), []);
+    assert.deepEqual(asked(null, {}, { ...mail, zone: 'outside' }), []);
+    assert.deepEqual(asked(null, { possible: { smime: false, openpgp: true, pdf: true } }), []);
+  });
+});

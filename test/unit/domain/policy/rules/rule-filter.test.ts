@@ -1,0 +1,104 @@
+/** With many recipients, each gets the same rule as from a plain loop, and conditions on the message alone are evaluated once. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import * as fc from 'fast-check';
+import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
+import { candidateRules } from '#domain/policy/rules/candidate-rules.ts';
+import { chooseRule, compileRuleSet, isSkipped } from '#domain/policy/rules/compile.ts';
+import { type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
+import { compileRules, mail, partner } from '../facts.ts';
+import { randomMail, randomRecipient, randomRuleSet } from '../random-rule-set.ts';
+
+const SEED = 20_261_226;
+const RUNS = 150;
+
+const rule = (name: string, when: unknown, word = 'nothing') => ({
+  name,
+  when,
+  passes: [{ actions: [{ do: word }] }],
+});
+const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
+  rule(`header ${n}`, { all: [{ direction: 'outgoing' }, { header: { name: `X-${n}` } }] }),
+);
+const LAST = rule('last', { always: true });
+const partners = Array.from({ length: 20 }, (_, n) => ({ ...partner, address: `p${n}@partner.example` }));
+
+function counting(): { facts: MailFacts; asked: string[] } {
+  const asked: string[] = [];
+  const header = (name: string): string[] => {
+    asked.push(name);
+    return [];
+  };
+  return { facts: { ...mail, header }, asked };
+}
+
+/** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
+const longRuleSet = fc.array(randomRuleSet, { minLength: 6, maxLength: 8 }).map((ruleSets): RuleSet => {
+  const read = ruleSets.map((ruleSet) => ruleSetSchema.parse(ruleSet));
+  const all = read.flatMap(({ rules }) => rules);
+  const rules = all.map((rule, n) => ({
+    ...rule,
+    name: `rule ${n}`,
+    when: { all: all.slice(n, n + 3).map(({ when }) => when) },
+  }));
+  return { ...(read[0] as RuleSet), rules };
+});
+
+const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
+const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
+  ([recipientFacts, enrolled, isUnknown]): RecipientFacts => ({
+    ...recipientFacts,
+    enrolled,
+    ...(isUnknown && { person: { ...UNLISTED, unknown: SILENT } }),
+  }),
+);
+
+describe('the rules, evaluated for many recipients of one message', () => {
+  it('give each recipient the same result as a fresh evaluation', async () => {
+    const check = (written: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
+      const compiled = compileRuleSet(written);
+      for (const [n, recipient] of recipients.entries()) {
+        const past = written.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
+        const plain = compiled.rules.find(
+          (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, past),
+        );
+        assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
+        const alone = candidateRules(compiled, { ...facts }, recipient, past);
+        assert.deepEqual(candidateRules(compiled, facts, recipient, past), alone);
+      }
+    };
+    const recipients = fc.array(somebody, { minLength: 6 });
+    await fc.assert(fc.property(longRuleSet, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
+  });
+
+  it('read the message once for a rule that fails on the message alone', () => {
+    const compiled = compileRules([...ABOUT_HEADER, LAST]);
+    const [sure, inDoubt] = [counting(), counting()];
+    for (const recipient of partners) {
+      assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
+      assert.equal(candidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
+    }
+    assert.deepEqual([sure.asked.length, inDoubt.asked.length], [ABOUT_HEADER.length, ABOUT_HEADER.length]);
+  });
+
+  it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {
+    const guarded = rule('guarded', { all: [{ recipient: 'other.example' }, { header: { name: 'X-A' } }] });
+    const compiled = compileRules([
+      guarded,
+      rule('first', { recipient: 'partner.example' }),
+      ...ABOUT_HEADER,
+    ]);
+    const { facts, asked } = counting();
+    for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
+    assert.deepEqual(asked, []);
+  });
+
+  it('trigger a key lookup for every recipient whose key a rule tests', () => {
+    const asking = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
+    const compiled = compileRules([...ABOUT_HEADER, asking, LAST]);
+    const possible = { smime: false, openpgp: false, pdf: false };
+    for (const recipient of partners)
+      assert.deepEqual(requiredKeys(compiled, mail, { ...recipient, possible }, []), ['smime']);
+  });
+});

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { findLogFormat } from '#domain/kernel/log-format.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { type RuleSetEvent, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET, defaultRuleSetForFormat } from '#domain/policy/templates/default-rule-set.ts';
+
+const at = 1_000;
+const saved: RuleSetEvent = { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_SET, at };
+const stateAfter = (...events: RuleSetEvent[]) => events.reduce(ruleSetDecider.evolve, ruleSetDecider.zero);
+
+describe('the rule set', () => {
+  it('is published as the whole draft that was saved', () => {
+    const decision = ruleSetDecider.decide({ type: 'PublishRuleBookDraft', at }, stateAfter(saved));
+    assert.deepEqual(decision, {
+      kind: 'accepted',
+      events: [{ type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at }],
+    });
+  });
+
+  it('cannot be published without a draft', () => {
+    const published: RuleSetEvent = { type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at };
+    const decision = ruleSetDecider.decide(
+      { type: 'PublishRuleBookDraft', at },
+      stateAfter(saved, published),
+    );
+    assert.deepEqual(decision, { kind: 'refused', refusal: 'no-draft' });
+  });
+
+  it('is never saved if it is invalid', () => {
+    const book = { version: 1, commands: {}, rules: [{ name: '' }] } as unknown as RuleSet;
+    const decision = ruleSetDecider.decide({ type: 'SaveRuleBookDraft', book, at }, stateAfter());
+    assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
+  });
+
+  it('is published with a rule that can never match, as saved by an older version', () => {
+    const [rule, ...rules] = DEFAULT_RULE_SET.rules;
+    const book = { ...DEFAULT_RULE_SET, rules: [{ ...rule!, when: { sender: 'Jo Doe' } }, ...rules] };
+    const old = stateAfter({ type: 'RuleBookDraftSaved', book, at });
+    assert.deepEqual(old.draft?.book, book);
+    const decision = ruleSetDecider.decide({ type: 'PublishRuleBookDraft', at }, old);
+    assert.deepEqual(decision, { kind: 'accepted', events: [{ type: 'RuleBookPublished', book, at }] });
+  });
+
+  it('records nothing when there is no draft to discard', () => {
+    const decision = ruleSetDecider.decide({ type: 'DiscardRuleBookDraft', at }, stateAfter());
+    assert.deepEqual(decision, { kind: 'accepted', events: [] });
+  });
+
+  it('is written in the older schema as long as it uses no newer features', () => {
+    const schemaOf = (book: RuleSet): number =>
+      encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
+    const older = defaultRuleSetForFormat(2);
+    assert.ok('book' in parseRuleSet(older));
+    assert.deepEqual([schemaOf(DEFAULT_RULE_SET), schemaOf(older)], [2, 1]);
+    assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
+    // The same words inside user-supplied text do not count.
+    const commands = { quoted: '"isBounce": "tagSubject":"problems"' };
+    assert.equal(schemaOf({ ...older, commands }), 1);
+  });
+
+  it('waits for all gateways if it has commands that an older one would ignore', () => {
+    const formatWith = (secure: string | string[]): number | null => {
+      const book = { ...DEFAULT_RULE_SET, commands: { secure } };
+      return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));
+    };
+    assert.deepEqual(
+      ['secure', '[secure]', ['secure', ' [Secure]'], '~secure'].map(formatWith),
+      [3, 4, 4, 4],
+    );
+  });
+});

@@ -1,0 +1,63 @@
+/** Which messages have their attachments moved to webmail, and what happens if that is not possible. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
+import { compileRules, mail, partner } from '../facts.ts';
+
+const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
+const reader: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };
+const passOf = (link: object, ...others: object[]) => [
+  { actions: [...others, { do: 'linkFiles', above: 20, ...link }] },
+];
+const plan = (facts: MailFacts, recipient: RecipientFacts, link: object = {}, ...others: object[]) =>
+  planRecipient(
+    compileRules([{ name: 'x', when: { always: true }, passes: passOf(link, ...others) }]),
+    facts,
+    recipient,
+  );
+
+describe('linkFiles', () => {
+  it('links attachments whose total size exceeds the limit', () => {
+    assert.equal(plan(large, reader).copies[0]?.linksFiles, true);
+    assert.equal(plan({ ...large, filesBytes: 20_000_000 }, reader).copies[0]?.linksFiles, undefined);
+  });
+
+  it('keeps them attached if the message must not be changed or the recipient has no mailbox', () => {
+    const cases: [MailFacts, RecipientFacts][] = [
+      [{ ...large, isSealed: true, filesBytes: 0 }, reader],
+      [large, { ...reader, isOurs: true }],
+      [large, partner],
+    ];
+    for (const [facts, recipient] of cases) {
+      const { copies, reasons } = plan(facts, recipient);
+      assert.equal(copies[0]?.linksFiles, undefined);
+      assert.match(
+        reasons.map(formatReason).join('\n'),
+        /attachments (?:stay in the message|cannot be sent by webmail): /,
+      );
+    }
+  });
+
+  it('has no effect if the whole message goes to webmail', () => {
+    const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'hold' };
+    assert.equal(plan(large, reader, {}, encrypt).copies[0]?.linksFiles, undefined);
+  });
+
+  it('bounces or quarantines if the rule allows no large messages', () => {
+    assert.equal(plan(large, partner, { otherwise: 'back-to-sender' }).end.kind, 'back-to-sender');
+    assert.equal(plan(large, partner, { otherwise: 'hold' }).end.kind, 'hold');
+  });
+
+  it('needs a schema version that older gateways do not support', () => {
+    const read = parseRuleSet({
+      version: 1,
+      rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],
+    });
+    assert.equal('book' in read && ruleSetSchemaVersion(read.book), 3);
+  });
+});

@@ -1,0 +1,215 @@
+/** What a rule does besides protecting a message: forwarding, notifications and key generation. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { planRecipient, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
+
+const mail: MailFacts = {
+  zone: 'inside',
+  listener: 'inside',
+  peerTls: false,
+  receivedAtMs: 0,
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  whyNotOurs: '',
+  isBounce: false,
+  senderIsOurs: true,
+  senderEnrolled: false,
+  subject: 'Hello',
+  sizeBytes: 1000,
+  attachments: [],
+  priority: 'normal',
+  sensitivity: null,
+  labels: [],
+  isEncrypted: false,
+  isSigned: false,
+  isCalendar: false,
+  isSealed: false,
+  commands: new Set(),
+  header: () => [],
+};
+const facts = (address: string, has: readonly string[] = []): RecipientFacts => ({
+  address,
+  isOurs: address.endsWith('@example.org'),
+  enrolled: false,
+  possible: { smime: has.includes('smime'), openpgp: has.includes('openpgp'), pdf: true },
+  impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
+  hasPdfPassword: false,
+});
+const bob = facts('bob@partner.example', ['smime']);
+const delegate = facts('deputy@partner.example', ['openpgp']);
+const carol = facts('carol@example.org');
+const others = new Map(
+  [delegate, carol, facts('Carol@example.org'), facts('keyless@partner.example')].map((recipient) => [
+    recipient.address,
+    recipient,
+  ]),
+);
+
+const createRuleSet = (...passes: unknown[]) => {
+  const read = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
+  assert.ok('book' in read, JSON.stringify(read));
+  return compileRuleSet(read.book);
+};
+const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
+  planRecipient(createRuleSet(...passes), { ...mail, ...m }, recipient, [], others);
+const copiesOf = ({ copies }: RecipientPlan) =>
+  copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
+
+const sign = { do: 'sign' };
+const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
+const problemsOf = (actions: unknown[], pass = {}): string => {
+  const read = parseRuleSet({
+    version: 1,
+    rules: [{ name: 'x', when: { always: true }, passes: [{ ...pass, actions }] }],
+  });
+  return 'problems' in read ? read.problems.map(({ message }) => message).join() : '';
+};
+
+describe('a forwarded message', () => {
+  it('goes to the recipient and to each target, protected with their own keys', () => {
+    const plan = planOf([
+      { actions: [sign, encrypt, { do: 'forward', to: [delegate.address, 'Carol@example.ORG'] }] },
+    ]);
+    assert.deepEqual(copiesOf(plan), [
+      [bob.address, 'smime', 'smime'],
+      [delegate.address, 'openpgp', 'openpgp'],
+      // An internal target gets it in the form it has behind the gateway.
+      ['Carol@example.org', null, null],
+    ]);
+    assert.equal(plan.copies[1]?.protectFor, delegate.address);
+  });
+
+  it('can go to the targets instead of the recipient', () => {
+    const plan = planOf([
+      { actions: [sign, encrypt, { do: 'forward', to: [delegate.address], instead: true }] },
+    ]);
+    assert.deepEqual(copiesOf(plan), [[delegate.address, 'openpgp', 'openpgp']]);
+    assert.equal(plan.end.kind, 'delivered');
+  });
+
+  it('goes only once to a recipient who is also a target', () => {
+    const forward = { do: 'forward', to: ['Carol@example.org', delegate.address] };
+    const to = (action: object): unknown[] =>
+      planOf([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
+    assert.deepEqual(to(forward), [carol.address, delegate.address]);
+    assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', delegate.address]);
+  });
+
+  it('is quarantined as a whole, and never sent unencrypted, if a target has no key', () => {
+    for (const to of ['keyless@partner.example', 'nobody.knows@partner.example']) {
+      const plan = planOf([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
+      assert.deepEqual(copiesOf(plan), []);
+      assert.equal(plan.end.kind === 'hold' && plan.end.reason.includes(to), true, JSON.stringify(plan.end));
+    }
+  });
+
+  it('never leaves the organisation unencrypted after the gateway has decrypted it', () => {
+    const incoming = {
+      zone: 'outside',
+      sender: 'eve@else.example',
+      author: null,
+      isEncrypted: true,
+    } as const;
+    const forward = { do: 'forward', to: [delegate.address] };
+    const plain = planOf([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
+    assert.deepEqual(
+      plain.copies.map((copy) => [copy.deliverTo, copy.decrypt]),
+      [
+        [carol.address, true],
+        [delegate.address, false],
+      ],
+    );
+    const anew = planOf(
+      [
+        { actions: [{ do: 'decrypt' }, { do: 'verify' }] },
+        { actions: [{ do: 'decrypt' }, encrypt, { ...forward, instead: true }] },
+      ],
+      carol,
+      incoming,
+    );
+    assert.deepEqual(copiesOf(anew).at(-1), [delegate.address, null, 'openpgp']);
+    assert.equal(anew.copies.at(-1)?.decrypt, true);
+  });
+});
+
+describe('a message forwarded to another organisation on this gateway', () => {
+  it('is treated as outgoing, even if it came from outside', () => {
+    const other = { ...facts('clerk@example.org', ['smime']), organisation: 'town' };
+    const incoming = { zone: 'outside', author: null, isEncrypted: true } as const;
+    const copyBy = (...actions: object[]) => {
+      const ruleSet = createRuleSet({ actions: [...actions, { do: 'forward', to: [other.address] }] });
+      const own = { ...carol, organisation: 'hospital' };
+      const plan = planRecipient(
+        ruleSet,
+        { ...mail, ...incoming },
+        own,
+        [],
+        new Map([[other.address, other]]),
+      );
+      const { decrypt, protection } = plan.copies.at(-1)!;
+      return { decrypt, encrypt: protection.encrypt };
+    };
+    assert.deepEqual(copyBy({ do: 'decrypt' }), { decrypt: false, encrypt: null });
+    const anew = { ...encrypt, otherwise: 'clear' };
+    assert.deepEqual(copyBy({ do: 'decrypt' }, anew), { decrypt: true, encrypt: 'smime' });
+  });
+});
+
+describe('notifications and key generation', () => {
+  it('are requested whatever happens to the message', () => {
+    const asks = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
+    for (const end of [{ do: 'hold' }, { do: 'backToSender' }, { do: 'delete' }, { do: 'nothing' }]) {
+      const plan = planOf([{ actions: [end, ...asks] }]);
+      assert.equal(plan.asks?.acknowledge, true);
+      assert.deepEqual(plan.asks?.alertTo, ['soc@example.org']);
+    }
+    assert.equal(planOf([{ actions: [encrypt] }]).asks, undefined);
+  });
+
+  it('generate keys for internal users only', () => {
+    const keysFor = (who: string, recipient: RecipientFacts) =>
+      planOf([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
+    const kinds = ['smime', 'openpgp'];
+    assert.deepEqual(keysFor('sender', bob), [{ address: 'alice@example.org', kinds }]);
+    assert.deepEqual(keysFor('recipient', carol), [{ address: carol.address, kinds }]);
+    assert.equal(keysFor('recipient', bob), undefined);
+  });
+
+  it('record whether the subject is hidden', () => {
+    assert.equal(planOf([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
+  });
+
+  it('name the addresses whose facts are needed', () => {
+    const alert = { do: 'alert', to: ['soc@example.org'] };
+    const ruleSet = createRuleSet({ actions: [encrypt, alert, { do: 'forward', to: [delegate.address] }] });
+    assert.deepEqual(referencedAddresses(ruleSet, mail, bob, []), ['soc@example.org', delegate.address]);
+    assert.deepEqual(referencedAddresses(ruleSet, mail, bob, [], ['forward']), [delegate.address]);
+  });
+});
+
+describe('a pass', () => {
+  it('is rejected if no action says what happens to the message', () => {
+    assert.match(
+      problemsOf([{ do: 'alert', to: ['soc@example.org'] }]),
+      /must be combined with an action for the message/,
+    );
+    assert.match(
+      problemsOf([{ do: 'makeKeys', for: 'sender' }]),
+      /must be combined with an action for the message/,
+    );
+    assert.equal(problemsOf([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
+  });
+
+  it('cannot forward a message that it quarantines, bounces or deletes', () => {
+    const forward = { do: 'forward', to: ['x@example.org'], instead: true };
+    assert.match(problemsOf([{ do: 'hold' }, forward]), /has no effect together with 'hold'/);
+    assert.match(
+      problemsOf([{ do: 'nothing' }, forward], { deliverTo: 'y@example.org' }),
+      /exclude each other/,
+    );
+  });
+});

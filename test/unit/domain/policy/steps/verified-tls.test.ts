@@ -1,0 +1,124 @@
+/** The `tls` method in a decision. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { RecipientFacts } from '#domain/policy/facts.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
+import { compileRules, mail, partner } from '../facts.ts';
+
+const DANE = { level: 'dane', cause: '', routes: ['approved'] } as const;
+const keyless: RecipientFacts = {
+  ...partner,
+  possible: { smime: false, openpgp: false, pdf: true },
+  tls: DANE,
+};
+const encrypt = (otherwise: string, ...methods: string[]): object => ({ do: 'encrypt', methods, otherwise });
+const rules = (...passes: object[]) => compileRules([{ name: 'x', when: { always: true }, passes }]);
+
+function planOf(facts: Partial<RecipientFacts>, ...passes: object[]): RecipientPlan {
+  const view = {
+    mail,
+    recipients: [{ ...keyless, ...facts }],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
+  };
+  return decide(() => rules(...passes), view)[0]!;
+}
+
+const outcome = ({ copies, end }: RecipientPlan): string =>
+  'failure' in end
+    ? end.failure
+    : copies.map(({ protection: { encrypt, tlsLevel } }) => tlsLevel ?? encrypt ?? 'clear').join() ||
+      end.kind;
+
+describe('the tls method', () => {
+  const usual = { actions: [{ do: 'sign' }, encrypt('hold', 'smime', 'tls', 'pdf')] };
+
+  it('is chosen in its turn, with a signature, and needs rule set schema 7', () => {
+    const plan = planOf({}, usual);
+    assert.deepEqual([outcome(plan), plan.copies[0]?.protection.sign], ['dane', 'smime']);
+    assert.equal(outcome(planOf({ possible: partner.possible }, usual)), 'smime');
+    assert.equal(outcome(planOf({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
+    assert.equal(outcome(planOf({ tls: undefined }, usual)), 'pdf');
+    assert.equal(ruleSetSchemaVersion(rules(usual).book), 7);
+  });
+
+  it("does not lend one domain's proof to another address, route or profile", () => {
+    const only = encrypt('hold', 'tls');
+    assert.equal(outcome(planOf({}, { deliverTo: 'eve@other.example', actions: [only] })), 'hold');
+    const forward = { do: 'forward', to: ['eve@other.example'], instead: true };
+    assert.equal(outcome(planOf({}, { actions: [only, forward] })), 'hold');
+    assert.equal(outcome(planOf({ exactProfile: 'strict' }, { actions: [only] })), 'hold');
+    const via = (name: string, facts = {}) => planOf(facts, { actions: [only, { do: 'route', via: name }] });
+    assert.match(via('relay').reasons.map(formatReason).join(), /the route relay is not approved/);
+    assert.deepEqual([outcome(via('relay')), outcome(via('approved'))], ['hold', 'listed']);
+    assert.equal(outcome(via('approved', { tls: { level: null, cause: 'excluded' } })), 'hold');
+  });
+
+  it('takes the next method after a failure, without repeating other copies', () => {
+    const archive = { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] };
+    assert.equal(outcome(planOf({}, archive, usual)), 'clear,dane');
+    assert.equal(outcome(planOf({ tlsFailure: 'expired' }, archive, usual)), 'pdf');
+    assert.equal(outcome(planOf({ tlsFailure: 'expired' }, { actions: [encrypt('hold', 'tls')] })), 'hold');
+  });
+
+  it('is never followed by plain text, after a failure or a takeover, even if the rule has changed', () => {
+    for (const facts of [{ tlsFailure: 'expired' }, { wasBoundToTls: true, tls: undefined }] as const)
+      for (const action of [encrypt('clear', 'tls'), { do: 'nothing' }]) {
+        const plan = planOf(facts, { actions: [action] });
+        assert.deepEqual([outcome(plan), plan.copies], ['tls-failed', []]);
+      }
+  });
+
+  it('makes a message wait after a failed lookup, unless the next method is as good', () => {
+    const failed = { failure: 'tls-lookup-failed', methods: [], why: 'SERVFAIL', isKeyKnown: true } as const;
+    const facts = {
+      tls: { level: null, cause: '' },
+      failedLookups: [{ ...failed, allowsUnencrypted: true }],
+    } as const;
+    const exposed = planOf(facts, { actions: [encrypt('clear', 'tls')] });
+    assert.deepEqual([outcome(exposed), exposed.copies], ['tls-lookup-failed', []]);
+    assert.match(formatReason(exposed.awaitsLookup ?? ''), /SERVFAIL/);
+    const next = planOf(facts, usual);
+    assert.deepEqual([outcome(next), next.awaitsLookup], ['pdf', undefined]);
+  });
+});
+
+describe('a rule with content, scan, tls and route', () => {
+  const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
+  const actions = [scan, encrypt('hold', 'tls', 'pdf'), { do: 'route', via: 'approved' }];
+  const ruleSet = compileRules([
+    {
+      name: 'health',
+      when: { content: { words: ['diagnosis'], unreadable: 'hold' } },
+      passes: [{ actions }],
+    },
+    { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
+  ]);
+  const facts: RecipientFacts = {
+    ...keyless,
+    content: { [ruleSet.rules[0]!.searches[0]!.key]: { counts: {}, unreadable: ['encrypted'] } },
+    scan: { scanners: ['clamd'], unscannable: 'encrypted' },
+  };
+
+  it('is released from one finding at a time, and keeps its protection and route, also after TLS fails', () => {
+    const past: string[] = [];
+    const plan = (more = {}): RecipientPlan => {
+      const view = { mail, recipients: [{ ...facts, ...more }], past, isPortalCopy: false, wordsGiven: [] };
+      return decide(() => ruleSet, view)[0]!;
+    };
+    for (const override of ['(unreadable content)', '(not scanned)']) {
+      assert.equal(Object(plan().end).override, override);
+      past.push(override);
+    }
+    const plans = [plan(), plan({ tlsFailure: 'expired' }), plan({ retriesTls: true })];
+    assert.deepEqual(
+      plans.map((result) => `${outcome(result)} ${result.copies[0]?.route}`),
+      ['listed approved', 'pdf approved', 'listed approved'],
+    );
+    assert.equal(outcome(plan({ scan: { scanners: ['clamd'], virus: 'Test' } })), 'hold');
+  });
+});

@@ -1,0 +1,121 @@
+/** The ready-made content rules: what they match, and where they are added. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
+import { resolveContentQuery } from '#domain/policy/conditions/written-content-query.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import {
+  CONTENT_TEMPLATES,
+  type ContentTemplate,
+  withContentTemplate,
+} from '#domain/policy/templates/content-templates.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
+import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
+
+const EMPTY: RuleSet = { version: 1, commands: {}, rules: [] };
+
+async function matches(template: ContentTemplate, text: string): Promise<boolean> {
+  const { rules, lists } = withContentTemplate(EMPTY, template)!;
+  const holds = async (when: Rule['when']): Promise<boolean> => {
+    if ('all' in when) return (await Promise.all(when.all.map(holds))).every(Boolean);
+    if ('any' in when) return (await Promise.all(when.any.map(holds))).some(Boolean);
+    if (!('content' in when)) return true;
+    const scan = (
+      await loadContentMatcher(resolveContentQuery(when.content, compileNamedLists(lists)))
+    ).scan();
+    scan.write(text);
+    const total = Object.values(scan.counts()).reduce<number>((sum, count = 0) => sum + count, 0);
+    return total >= (when.content.atLeast ?? 1);
+  };
+  return holds(rules[0]!.when);
+}
+
+const SENSITIVE: Readonly<Record<ContentTemplate, readonly string[]>> = {
+  health: [
+    'Please find the discharge letter for Mr Lee attached.',
+    'Anbei der vorläufige Entlassungsbrief von Frau Vogel.',
+    'Anamnese: Z. n. Myokardinfarkt, arterielle Hypertonie.',
+    'Betreft mw. De Wit, BSN 111222333',
+    'Name,PatientNHSNumber,Age\nLee,4010232137,44',
+    'Name,PatientSSN,Age\nLee,536904399,44',
+    'PID|1||4010232137^^^NHS^NH||Lee^Ann',
+    'Voici le compte-rendu d’hospitalisation de M. Roux.',
+  ],
+  finance: [
+    'Your payslip for March',
+    'Einkommensteuerbescheid 2025',
+    'Kaart 4111 1111 1111 1111',
+    'Fiche de paie',
+  ],
+  legal: [
+    'Draft witness statement',
+    'Der Kläger und die Beklagte, Aktenzeichen 4 O 12/26',
+    'Concept dagvaarding',
+  ],
+};
+
+const ORDINARY = [
+  'Lunch on Friday? Dr Ann Lee, Diagnostic Imaging and MRI, tel. 020 7946 0958',
+  'This email is privileged and confidential, and intended for the addressee only. It is not legal advice.',
+  'Klinikum GmbH, Amtsgericht Bonn HRB 1234, IBAN DE89 3704 0044 0532 0130 00, NL91 ABNA 0417 1643 00, BE68 5390 0754 7034',
+  'Tumorzentrum, Klinik für Diabetologie und Allergologie, Institut für Diagnostische Radiologie',
+  'Diabetes and Allergy Service, Diagnostic Centre, Tumour Board Office',
+  'Join Zoom Meeting\nMeeting ID: 401 023 2137',
+  'ORGANIZER:mailto:ann.lee@nhs.net\nX-MICROSOFT-CDO-OWNERAPPTID:4010232137',
+  'Leeds NHS Trust\nT +44 (0)401 023 2137\nM +44 4010232137',
+  'Uw bestelling 111222333 is verzonden. De factuur vindt u in de bijlage.',
+];
+
+describe('the ready-made content rules', () => {
+  for (const template of CONTENT_TEMPLATES) {
+    it(`recognise ${template} mail, but not signatures and disclaimers`, async () => {
+      for (const text of SENSITIVE[template]) assert.equal(await matches(template, text), true, text);
+      for (const text of ORDINARY) assert.equal(await matches(template, text), false, text);
+    });
+  }
+
+  it('can all be added to every starter rule set, in monitor mode and without warnings', () => {
+    const starters = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
+    for (const starter of [DEFAULT_RULE_SET, ...starters]) {
+      const ruleSet = CONTENT_TEMPLATES.reduce((so, template) => withContentTemplate(so, template)!, starter);
+      assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
+      assert.deepEqual(
+        ruleSet.rules.filter(({ monitor }) => !monitor),
+        starter.rules,
+      );
+    }
+  });
+
+  it('go below the stricter rules, and above the first that sends mail unencrypted', () => {
+    const names = ruleSetTemplate('health').rules.map(({ name }) => name);
+    assert.deepEqual(names.slice(3, 6), [
+      'Protected conversation',
+      'Health data',
+      'Outgoing, encrypted where possible',
+    ]);
+  });
+
+  it('hide the subject, which may be what they matched', () => {
+    const { actions } = withContentTemplate(EMPTY, 'health')!.rules[0]!.passes[0]!;
+    assert.equal(actions.find((action) => action.do === 'encrypt')?.headers, 'hidden');
+  });
+
+  it('scan for viruses if the rules below them do', () => {
+    const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' } as const;
+    const rules: Rule[] = [
+      { name: 'All', when: { always: true }, passes: [{ actions: [scan, { do: 'nothing' }] }] },
+    ];
+    assert.deepEqual(
+      withContentTemplate({ ...EMPTY, rules }, 'legal')?.rules[0]?.passes[0]?.actions[0],
+      scan,
+    );
+  });
+
+  it('keep an edited list, and do not replace a rule', () => {
+    const once = withContentTemplate({ ...EMPTY, lists: { 'legal-terms': ['tort'] } }, 'legal')!;
+    assert.deepEqual(once.lists?.['legal-terms'], ['tort']);
+    assert.equal(withContentTemplate(once, 'legal'), null);
+  });
+});

@@ -1,0 +1,107 @@
+/** The rule sets that the wizard's choices produce. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { findNoticeSigning } from '#domain/policy/planning/notice-signing.ts';
+import { planWithConversation } from '#domain/policy/planning/plan-conversation.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { coverageGaps } from '#domain/policy/rules/coverage.ts';
+import { recipientAction } from '#domain/policy/rules/rule-actions.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
+import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
+import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import {
+  OTHER_MAIL_CHOICES,
+  ruleChoicesSchema,
+  ruleSetFromChoices,
+  WITHOUT_KEY_CHOICES,
+} from '#domain/policy/templates/rule-set-choices.ts';
+import { mail, partner } from '../facts.ts';
+
+const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
+const stranger: RecipientFacts = {
+  ...partner,
+  possible: { smime: false, openpgp: false, pdf: true, webmail: true },
+};
+const SECURE = { commands: new Set(['secure']) };
+
+const protection = (ruleSet: RuleSet, facts: Partial<MailFacts>, recipient = stranger) =>
+  planWithConversation(compileRuleSet(ruleSet), { ...mail, ...facts }, recipient, []).copies[0]?.protection;
+
+it('writes a complete rule set without warnings for every combination', () => {
+  const everything = {
+    content: ['health', 'finance', 'legal'],
+    senders: ['hr-*@example.org'],
+    journalArchives: ['journal@archive.example'],
+  };
+  const triggers = [{}, { keyword: false }, { always: true }, everything, { ...everything, always: true }];
+  for (const withoutKey of WITHOUT_KEY_CHOICES)
+    for (const otherMail of OTHER_MAIL_CHOICES)
+      for (const trigger of triggers) {
+        const ruleSet = chosen({ withoutKey, otherMail, ...trigger });
+        assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
+        assert.deepEqual(
+          [findWeakenedRules(ruleSet), coverageGaps(ruleSet), lacksConversationRule(ruleSet)],
+          [[], [], false],
+        );
+      }
+});
+
+it('uses the same methods and sign-in for the keyword, content and conversations', () => {
+  const { rules } = chosen({ content: ['health'] });
+  const protecting = rules.filter((rule) => recipientAction(rule, 'encrypt')?.methods.includes('webmail'));
+  assert.deepEqual(
+    protecting.map((rule) => [rule.name, rule.monitor, recipientAction(rule, 'encrypt')?.signIn]),
+    [
+      ['Marked with [secure] or {secure}', undefined, ['email']],
+      ['Protected conversation', undefined, ['email']],
+      ['Health data', undefined, ['email']],
+    ],
+  );
+  const added = withContentTemplate(chosen({}), 'health')!.rules.find(({ name }) => name === 'Health data');
+  assert.deepEqual(added?.passes, protecting[2]?.passes);
+});
+
+it('counts photos and scans as sensitive only if asked to', () => {
+  const unreadable = (encryptUnreadable: boolean): string[] =>
+    JSON.stringify(chosen({ content: ['health'], encryptUnreadable })).match(/(?<="unreadable":")[a-z-]+/g) ??
+    [];
+  assert.deepEqual(
+    [unreadable(true), unreadable(false)],
+    [
+      ['match', 'match'],
+      ['no-match', 'no-match'],
+    ],
+  );
+});
+
+it('accepts no pattern as an archive', () => {
+  for (const address of ['*@archive.example', 'archive.example', '/.*@x/', 'a@x.example,b@y.example'])
+    assert.equal(ruleChoicesSchema.safeParse({ journalArchives: [address] }).success, false, address);
+});
+
+it('signs for a stranger only with a publicly trusted certificate', () => {
+  const webmail = chosen({ otherMail: 'encrypt-if-possible' });
+  const pdf = chosen({ withoutKey: 'pdf' });
+  const signatures = (facts: Partial<MailFacts>) => [
+    protection(webmail, facts)?.sign ?? null,
+    protection(webmail, { ...facts, ...SECURE })?.signsNotification ?? null,
+    protection(pdf, { ...facts, ...SECURE })?.sign ?? null,
+  ];
+  assert.deepEqual(signatures({}), [null, null, null]);
+  assert.deepEqual(signatures({ publicSigners: ['domain'] }), [null, null, null]);
+  assert.deepEqual(signatures({ publicSigners: ['author'] }), ['smime', 'smime', 'smime']);
+  assert.equal(protection(webmail, {}, partner)?.sign, 'smime');
+  assert.equal(findNoticeSigning(webmail, 'webmail')?.onlyIfTrusted, true);
+});
+
+it('needs the newest log format only for a rule set that uses its keys', () => {
+  const sign = { do: 'sign', form: 'clear', onlyIfTrusted: true } as const;
+  const rules = [{ name: 'All', when: { always: true as const }, passes: [{ actions: [sign] }] }];
+  assert.equal(ruleSetSchemaVersion({ ...DEFAULT_RULE_SET, rules }), 8);
+  assert.equal(ruleSetSchemaVersion({ ...DEFAULT_RULE_SET, stripAutomaticMessages: true }), 8);
+  assert.equal(ruleSetSchemaVersion(withContentTemplate(DEFAULT_RULE_SET, 'health')!), 7);
+});

@@ -1,0 +1,43 @@
+/** CAs that several gateways have seen in mail. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { GatewayResponse } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { makeCertificate, NOW } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+
+const { certificate } = makeCertificate({ name: 'Their CA' });
+
+const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority => ({
+  sha256: certificate.sha256,
+  der: toBase64Url(certificate.der),
+  addresses: [address],
+  mails: 1,
+  firstAtMs: NOW,
+  lastAtMs: NOW,
+  ...change,
+});
+
+const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayResponse => ({
+  node,
+  name: node,
+  sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],
+});
+
+it('are merged into one row, whichever gateway received the messages, even if one does not respond', async () => {
+  const queryGateways = async (): Promise<GatewayResponse[]> => [
+    gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
+    gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),
+    gateway('c', null),
+  ];
+  const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
+  const [row, ...others] = await createTrustDecisionMethods(parts).undecided();
+  assert.deepEqual(others, []);
+  assert.deepEqual(
+    [row?.addresses, row?.mails, row?.firstAtMs, row?.lastAtMs],
+    [['ann@x.example', 'bob@x.example'], 4, NOW - 7, NOW + 5],
+  );
+});

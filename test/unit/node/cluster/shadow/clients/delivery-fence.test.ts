@@ -1,0 +1,92 @@
+/** Permission for `send` to deliver a message is short-lived, because the process may stall while the message is taken over. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import pino from 'pino';
+import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
+import { createFencePublisher, readBootId } from '#node/cluster/shadow/protocol/fence-file.ts';
+import type { Verdict } from '#node/cluster/shadow/protocol/local-protocol.ts';
+import { until } from '../../../../../support/gateway/until.ts';
+
+it('checks again before a later attempt, as long as the fence is closed', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  createFencePublisher(path, readBootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
+  let answer: Verdict = 'go';
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  const fence = createDeliveryFence({
+    path,
+    progress: {
+      verdicts: async (ids) => ids.map(() => answer),
+      extension: async () => null,
+    },
+    nowNs: () => process.hrtime.bigint(),
+    log: pino({ level: 'silent' }),
+  });
+  const asked = async (): Promise<string> => {
+    fence.verdict('a.1.01');
+    fence.tick();
+    await setImmediate();
+    return fence.verdict('a.1.01');
+  };
+  assert.equal(await asked(), 'go');
+  answer = 'wait';
+  nowMs += 2100;
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  assert.equal(await asked(), 'wait');
+});
+
+it('is rewritten at the next renewal if its file was lost', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  const publisher = createFencePublisher(path, readBootId());
+  publisher.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
+  rmSync(path);
+  publisher.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
+  assert.equal(JSON.parse(readFileSync(path, 'utf8')).openUntilNs, '20');
+});
+
+it('follows a renewed lease without a write, and forgets it when the fence is closed early', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  const publisher = createFencePublisher(path, readBootId());
+  const openUntil = (openUntilNs: bigint): void =>
+    publisher.publish({ openUntilNs, askUnless: '', graceMs: 60_000 });
+  let nowNs = 20n;
+  let isAnswering = true;
+  openUntil(10n);
+  const written = readFileSync(path, 'utf8');
+  const fence = createDeliveryFence({
+    path,
+    progress: {
+      verdicts: async () => null,
+      extension: async () => (isAnswering ? publisher.extension() : null),
+    },
+    nowNs: () => nowNs,
+    log: pino({ level: 'silent' }),
+  });
+  const becomes = (verdict: Verdict): Promise<void> =>
+    until(
+      () => fence.verdict('a.1.01') === verdict,
+      20_000,
+      () => `not ${verdict}`,
+    );
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  openUntil(30n);
+  await becomes('go');
+  assert.equal(readFileSync(path, 'utf8'), written);
+  nowNs = 30n;
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  openUntil(50n);
+  await becomes('go');
+  isAnswering = false;
+  openUntil(0n);
+  await becomes('wait');
+});

@@ -1,0 +1,42 @@
+/** Adopting a copy as one of the gateway's own messages. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { it } from 'node:test';
+import pino from 'pino';
+import { createAdoption } from '#node/cluster/shadow/holder/adoption.ts';
+import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
+import { OwnerNotes } from '#node/cluster/shadow/holder/owner-notes.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+it('is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
+  const layout = dataLayout(folder);
+  const store = new CopyStore(layout.shadow, 0);
+  const notes = new OwnerNotes(store.ownerFolder('a'));
+  const id = newSpoolId('a', 1, Date.now());
+  const inLine = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
+  const known: { ids: readonly string[]; inLine: boolean }[] = [];
+  const adopting = createAdoption({
+    layout,
+    self: () => 'b',
+    store,
+    getOwnerNotes: () => notes,
+    requestGrant: async () => null,
+    admit: async (ids) => ({ ready: ids, owned: [] }),
+    getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
+    onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: inLine() }),
+    log: pino({ level: 'silent' }),
+  });
+  t.after(async () => {
+    await Promise.all([adopting.close(), notes.close(), store.close()]);
+    rmSync(folder, { recursive: true });
+  });
+  await store.put('a', 1, id, Readable.from([Buffer.from('mail')]), 4);
+  await adopting.adopt('a', 1, { epoch: 2, owner: 'b' });
+  assert.ok(inLine());
+  assert.deepEqual(known, [{ ids: [id], inLine: false }]);
+});

@@ -1,0 +1,56 @@
+/** When a gateway hands over its messages and when it accepts mail again, depending on the log and the majority. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { DrainTrigger } from '#node/cluster/shadow/owner/drain-trigger.ts';
+import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
+
+const departure: Departure = { node: 'a', aim: 'out', toPair: false, at: 1, givenUp: '' };
+const members = ['a', 'b'].map(
+  (node): ClusterMember => ({
+    ...{ node, name: node, role: 'voter', site: '', peerAddress: '', alive: true, spoolEpoch: 1 },
+    ...{ spoolOwner: node, ackedPosition: null, twinHosts: [], version: '', reads: 1 },
+  }),
+);
+const wanted = { self: 'a', members, quorum: true, departure };
+
+function gateway() {
+  const state = { drains: false, nowMs: 0 };
+  const begin = (): void => void Object.assign(state, { drains: true });
+  const end = (): void => void Object.assign(state, { drains: false });
+  const told = new DrainTrigger({ begin, end }, () => state.nowMs);
+  return { state, told };
+}
+
+describe('a gateway', () => {
+  it('accepts no mail while the log says that it is leaving', () => {
+    const { state, told } = gateway();
+    told.update(wanted);
+    assert.equal(state.drains, true);
+    told.update({ ...wanted, departure: { ...departure, givenUp: 'nothing has moved' } });
+    assert.equal(state.drains, false);
+    told.update({ ...wanted, departure: { ...departure, node: 'b' } });
+    assert.equal(state.drains, false);
+  });
+
+  it('accepts mail again after a minute without a majority, because no one could cancel the departure', () => {
+    const { state, told } = gateway();
+    told.update(wanted);
+    told.update({ ...wanted, quorum: false });
+    state.nowMs = 60_000;
+    told.update({ ...wanted, quorum: false });
+    assert.equal(state.drains, true);
+    state.nowMs = 60_001;
+    told.update({ ...wanted, quorum: false });
+    assert.equal(state.drains, false);
+    told.update(wanted);
+    assert.equal(state.drains, true);
+  });
+
+  it('accepts no mail once it is no longer a member', () => {
+    const { state, told } = gateway();
+    told.update(wanted);
+    told.update({ ...wanted, members: members.slice(1), quorum: false, departure: null });
+    assert.equal(state.drains, true);
+  });
+});

@@ -1,0 +1,74 @@
+/** When notifications alone show that a message is done, so that its copy can be dropped at once. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
+import { tlsBoundMarker } from '#node/cluster/shadow/protocol/progress.ts';
+import { fallbackId } from '#node/storage/queue/tls-fallback.ts';
+
+const spoolId = 'message';
+
+/** The registry's answers as a queue entry and then its report leave the queue. */
+function answersOf(registry: MessageRegistry) {
+  registry.register(spoolId, 'holder');
+  registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], held: false });
+  registry.apply({ type: 'reported', spoolId, queueId: 'report' });
+  return ['entry', 'report'].map((queueId) => registry.apply({ type: 'gone', spoolId, queueId }));
+}
+
+describe('the registry of messages', () => {
+  it('says that a message is done when its last queue entry has left', () => {
+    assert.deepEqual(answersOf(new MessageRegistry(() => 0n)), ['progress', 'done']);
+  });
+
+  it('reports a recipient as bound to TLS, and as pending after the connection has failed', () => {
+    const registry = new MessageRegistry(() => 0n);
+    const recipient = 'bob@partner.example';
+    const recipients = [{ recipient, copies: [{ queueId: 'entry', deliverTo: recipient }], open: false }];
+    registry.register(spoolId, 'holder');
+    registry.apply({
+      type: 'decided',
+      spoolId,
+      recipients,
+      queued: ['entry'],
+      held: false,
+      markers: [`bound ${recipient}`],
+    });
+    registry.apply({
+      type: 'reported',
+      spoolId,
+      queueId: fallbackId({ queueId: 'entry', recipients: [0], error: '' }),
+    });
+    assert.equal(registry.apply({ type: 'gone', spoolId, queueId: 'entry' }), 'progress');
+    assert.deepEqual(registry.unsentProgress(spoolId), {
+      spoolId,
+      recipients: [],
+      left: [tlsBoundMarker(recipient)],
+    });
+  });
+
+  it('keeps a recipient pending after failed TLS while the archive copy is queued', () => {
+    const registry = new MessageRegistry(() => 0n);
+    const recipient = 'bob@partner.example';
+    const decide = (...copies: { queueId: string; deliverTo: string }[]) => {
+      const recipients = [{ recipient, copies, open: false }];
+      const queued = copies.map(({ queueId }) => queueId);
+      registry.apply({ type: 'decided', spoolId, recipients, queued, held: false });
+    };
+    registry.register(spoolId, 'holder');
+    decide(
+      { queueId: 'archive', deliverTo: 'archive@example.org' },
+      { queueId: 'tls', deliverTo: recipient },
+    );
+    decide({ queueId: 'pdf', deliverTo: recipient });
+    registry.apply({ type: 'delivered', spoolId, queueId: 'pdf', to: [recipient] });
+    assert.deepEqual(registry.unsentProgress(spoolId)?.recipients ?? [], []);
+    registry.apply({ type: 'delivered', spoolId, queueId: 'archive', to: ['archive@example.org'] });
+    assert.deepEqual(registry.unsentProgress(spoolId)?.recipients, [recipient]);
+  });
+
+  it('leaves a message that was first found on disk to the next comparison', () => {
+    const registry = new MessageRegistry(() => 0n);
+    registry.registerFromDisk(spoolId);
+    assert.deepEqual(answersOf(registry), ['progress', 'progress']);
+  });
+});

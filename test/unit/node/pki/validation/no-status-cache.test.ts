@@ -1,0 +1,46 @@
+/** For an issuer without revocation information, the check runs once per issuer rather than once per certificate. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { CertificateStatus } from '#node/pki/revocation/port.ts';
+import { createNoStatusCache } from '#node/pki/validation/no-status-cache.ts';
+import {
+  DAY,
+  root,
+  type TestCertificate,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
+
+const at = Date.now();
+const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
+const issuer = root({ name: 'Company', ...years });
+const partner = (name: string, more: object = {}): TestCertificate =>
+  userCertificate(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
+
+it('an issuer that publishes no CRL is checked once a minute', async () => {
+  let nowMs = at;
+  let asked = 0;
+  const validate = localValidation(() => nowMs);
+  const issuers = createNoStatusCache(() => nowMs);
+  const statusOf = async ({ certificate }: TestCertificate): Promise<CertificateStatus | undefined> => {
+    const path = [certificate, issuer.certificate];
+    const statuses = await issuers.getStatuses(path, () => {
+      asked += 1;
+      return validate.statusOf({ path: path.map(({ der }) => der), others: [], timeoutMs: 0 });
+    });
+    return statuses[0];
+  };
+  const first = await statusOf(partner('bob'));
+  assert.ok(first?.kind === 'unknown' && first.noSource);
+  assert.deepEqual(await statusOf(partner('eve')), first);
+  assert.equal(asked, 1);
+  await statusOf(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));
+  assert.equal(asked, 2, 'who names a list is asked about');
+  nowMs += 61_000;
+  await statusOf(partner('eve'));
+  assert.equal(asked, 3);
+  issuers.clear();
+  await statusOf(partner('eve'));
+  assert.equal(asked, 4);
+});

@@ -1,0 +1,54 @@
+/** An unchanged folder is not read again, and no change is missed. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { cacheWhileUnchanged } from '#node/platform/files/cache-while-unchanged.ts';
+
+function watched(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-still-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const counts = { nowMs: 0, readings: 0 };
+  t.mock.method(performance, 'now', () => counts.nowMs);
+  const texts = cacheWhileUnchanged(
+    (at) => {
+      counts.readings += 1;
+      return readdirSync(at).map((name) => readFileSync(join(at, name), 'utf8'));
+    },
+    (found) => !found.includes('torn'),
+  );
+  return {
+    counts,
+    /** Repeats until the file system's clock has ticked. */
+    put(text: string): void {
+      const changed = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
+      for (const before = changed(); changed() === before; ) {
+        writeFileSync(join(folder, 'draft'), text);
+        renameSync(join(folder, 'draft'), join(folder, 'file'));
+      }
+    },
+    lookAfter(ms: number): string[] {
+      counts.nowMs += ms;
+      return texts(folder);
+    },
+  };
+}
+
+describe('the cached content of a folder', () => {
+  it('is kept once the folder has been unchanged for longer than one clock tick, until a file is replaced', (t) => {
+    const { counts, put, lookAfter } = watched(t);
+    put('first');
+    for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(lookAfter(ms), ['first']);
+    assert.equal(counts.readings, 4);
+    put('second');
+    assert.deepEqual(lookAfter(0), ['second']);
+  });
+
+  it('is not kept if something could not be read', (t) => {
+    const { counts, put, lookAfter } = watched(t);
+    put('torn');
+    for (const ms of [0, 5000, 5000]) lookAfter(ms);
+    assert.equal(counts.readings, 3);
+  });
+});

@@ -1,0 +1,122 @@
+/** The projections of users, mail domains and operators. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
+import { OperatorsProjection } from '#projections/operators.ts';
+import { UsersProjection } from '#projections/users.ts';
+import { recorded, type TestEvent } from '../../support/projections/history.ts';
+
+const settings: MailDomainSettings = {
+  enrolAtFirstNeed: true,
+  certificatesPerPerson: 'two',
+  language: 'de',
+};
+const domainAdded = (at: number): TestEvent => ({
+  domain: 'example.org',
+  event: { type: 'MailDomainAdded', domain: 'example.org', settings, at },
+});
+const enrolled = (address: string, at: number): TestEvent => ({
+  person: address,
+  event: { type: 'PersonEnrolled', address, name: 'Alice', language: 'de', at },
+});
+
+function usersAfter(...testEvents: TestEvent[]): UsersProjection {
+  const rows = new UsersProjection({ listPseudonyms: () => [] });
+  for (const event of recorded(...testEvents)) rows.apply(event);
+  return rows;
+}
+
+describe('the mail domains', () => {
+  it('are found by address, ignoring case', () => {
+    const rows = usersAfter(domainAdded(10));
+    assert.deepEqual(rows.findDomain('Alice@EXAMPLE.org')?.settings, settings);
+    assert.equal(rows.findDomain('alice@sub.example.org'), null);
+    assert.deepEqual(
+      [...rows.domains()].map((d) => [d.domain, d.sinceMs]),
+      [['example.org', 10]],
+    );
+  });
+  it('change their settings', () => {
+    const changed = { ...settings, certificatesPerPerson: 'one' as const };
+    const rows = usersAfter(domainAdded(10), {
+      domain: 'example.org',
+      event: { type: 'MailDomainChanged', settings: changed, at: 20 },
+    });
+    assert.deepEqual(rows.findDomain('a@example.org')?.settings, changed);
+  });
+  it('are gone when removed', () => {
+    const rows = usersAfter(domainAdded(10), {
+      domain: 'example.org',
+      event: { type: 'MailDomainRemoved', at: 20 },
+    });
+    assert.equal(rows.findDomain('a@example.org'), null);
+    assert.deepEqual([...rows.domains()], []);
+  });
+});
+
+describe('the users', () => {
+  it('have a row from enrolment to removal', () => {
+    const history = [enrolled('alice@example.org', 10), enrolled('bert@example.org', 20)];
+    assert.equal(usersAfter(...history).findEnrolled('ALICE@example.org')?.sinceMs, 10);
+    const rows = usersAfter(...history, {
+      person: 'alice@example.org',
+      event: { type: 'PersonRemoved', at: 30 },
+    });
+    assert.equal(rows.findEnrolled('alice@example.org'), null);
+    assert.deepEqual(
+      [...rows.people()].map((p) => p.address),
+      ['bert@example.org'],
+    );
+  });
+  it('carry their most recently provisioned keys', () => {
+    const openPgp = { keyId: 'k2', fingerprint: 'f2', notAfter: null };
+    const rows = usersAfter(
+      enrolled('alice@example.org', 10),
+      {
+        person: 'alice@example.org',
+        event: { type: 'PersonEquippedWithOpenPgp', openPgp: { ...openPgp, keyId: 'k1' }, at: 20 },
+      },
+      { person: 'alice@example.org', event: { type: 'PersonEquippedWithOpenPgp', openPgp, at: 30 } },
+    );
+    assert.deepEqual(rows.findEnrolled('alice@example.org')?.openPgp, openPgp);
+  });
+});
+
+describe('the operators', () => {
+  it('have roles, a hash for sign-in, and stay in the list when disabled', () => {
+    const rows = new OperatorsProjection();
+    const history = recorded(
+      {
+        operator: 'otto',
+        event: {
+          type: 'OperatorAdded',
+          operatorId: 'otto',
+          name: 'Otto',
+          passwordHash: 'hash 1',
+          mustChange: true,
+          roles: ['auditor'],
+          at: 10,
+        },
+      },
+      { operator: 'otto', event: { type: 'OperatorRolesChanged', roles: ['ca-operator'], at: 20 } },
+      {
+        operator: 'otto',
+        event: { type: 'OperatorPasswordChanged', passwordHash: 'hash 2', mustChange: false, at: 30 },
+      },
+      { operator: 'otto', event: { type: 'OperatorDisabled', at: 40 } },
+    );
+    for (const event of history) rows.apply(event);
+    assert.deepEqual(rows.get('otto'), {
+      status: 'disabled',
+      operatorId: 'otto',
+      name: 'Otto',
+      passwordHash: 'hash 2',
+      mustChange: false,
+      roles: ['ca-operator'],
+      createdAtMs: 10,
+      passwordChangedAtMs: 30,
+    });
+    assert.equal([...rows.all()].length, 1);
+    assert.equal(rows.get('nobody'), null);
+  });
+});
