@@ -59,7 +59,7 @@ function withOwnAddresses(listeners: unknown, fileValues: unknown): unknown {
 export function mergeShared(
   fileValues: unknown,
   values: readonly SharedValue[],
-  { keepsUnits: keepUnits = false } = {},
+  { keepUnits = false } = {},
 ): { merged: unknown; names: string[] } {
   let merged = fileValues;
   const names: string[] = [];

@@ -37,7 +37,13 @@ export function serveJobs<Job, Report, Port = unknown>(
           const reason = waitReason(error);
           const fault = classifyFault(error.code);
           if (fault === 'mail') post({ failed: job, reason });
-          else post({ later: job, reason, doubtful: fault === 'doubtful', forEver: mayBePermanent(error) });
+          else
+            post({
+              later: job,
+              reason,
+              isUncertain: fault === 'doubtful',
+              mayBePermanent: mayBePermanent(error),
+            });
         },
       );
       return;

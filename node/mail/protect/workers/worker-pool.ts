@@ -71,7 +71,7 @@ export interface WorkerPool<J, R> {
 export type FromWorker =
   | { done: number; report: unknown }
   | { call: number; method: string; params: unknown }
-  | { later: number; reason: string; doubtful: boolean; forEver?: boolean }
+  | { later: number; reason: string; isUncertain: boolean; mayBePermanent?: boolean }
   | { failed: number; reason: string };
 /** Main thread to worker. */
 export type ToWorker =
@@ -154,7 +154,7 @@ export function createWorkerPool<J, R, Port = unknown>(
           post({ response: message.call, error: { code, text } }),
       );
     } else if ('later' in message) {
-      const { later, reason, doubtful: isUncertain, forEver: mayBePermanent } = message;
+      const { later, reason, isUncertain, mayBePermanent } = message;
       slot.jobs.get(later)?.({
         kind: 'later',
         reason,

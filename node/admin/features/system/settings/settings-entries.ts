@@ -65,7 +65,7 @@ export function createValueLookup(
   values: readonly SharedValue[] = [],
 ): (name: string) => EntryValue {
   const written = parseWrittenSettings(text);
-  const combined = mergeShared(written, values, { keepsUnits: true }).merged;
+  const combined = mergeShared(written, values, { keepUnits: true }).merged;
   const applicable = applicableValues(written, values);
   const defaults = settingsSchema.parse({});
   return (name) => {

@@ -44,7 +44,7 @@ export function createPdfProtector(
       throw new Error('no PDF password for the recipient');
     const { online, link = '' } = getOnlineLocation(message, group) ?? {};
     const button =
-      online?.hasButton && ({ address: link, untilMs: online.untilMs, opensLetter: true } as const);
+      online?.hasButton && ({ address: link, untilMs: online.untilMs, opensMessage: true } as const);
     const response = button ? { ...access.answer, reply: button } : access.answer;
     const content = unpackForPdf(version);
     const built = await buildCarrier(version, content, group, response, access.password);
