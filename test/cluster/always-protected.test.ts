@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { seededRandom } from '../support/fault/seeded-random.ts';
-import { gnupgPartner } from '../support/gateway/gnupg-partner.ts';
-import { opensslPartner } from '../support/gateway/openssl.ts';
-import { decodeParts, pdfPartner } from '../support/gateway/pdf-partner.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { decodeParts, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
 
 const SEED = Number(process.env.SEALGATE_SEED ?? 1);

@@ -1,9 +1,9 @@
 /** Asserts that a gateway reports its cluster's condition everywhere: `/readyz`, metrics, the cluster status and the CLI. */
 import assert from 'node:assert/strict';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import { cli, type ScratchCluster } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { cli, type ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 120_000;
 

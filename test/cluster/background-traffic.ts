@@ -1,9 +1,9 @@
 /** Generates changes and mail while something happens to a cluster, and checks afterwards that nothing acknowledged was lost. */
 import assert from 'node:assert/strict';
-import { addDomain, type ScratchCluster } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, type ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const APPEARS_MS = 120_000;
 let flows = 0; // Each flow uses its own names.

@@ -8,21 +8,21 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { freePort } from '../support/free-port.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   mia,
   openMailbox,
   publishWebmailRules,
   readInbox,
   serversInSync,
-} from '../support/gateway/built-in-webmail.ts';
-import { filledForm } from '../support/gateway/compose-form.ts';
-import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
-import { tlsServerFiles } from '../support/tls-server-files.ts';
+} from '#test/support/gateway/built-in-webmail.ts';
+import { filledForm } from '#test/support/gateway/compose-form.ts';
+import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WITHIN_MS = 120_000;
 const BOTH = ['built-in-gw-1', 'built-in-gw-2'];

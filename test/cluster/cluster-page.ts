@@ -1,10 +1,10 @@
 /** Opens the Cluster page of a real gateway in a real browser, as an operator created for the test. */
 
 import type { Page } from 'playwright-core';
-import { testBrowser } from '../support/e2e/browser.ts';
-import { builtPage } from '../support/e2e/built-page.ts';
-import { allowPasswordOnly } from '../support/gateway/password-only.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 const TIMEOUT_MS = 240_000; // Long enough for a gateway to join, catch up and vote on two busy cores.
 const PASSWORD = 'correct horse battery';

@@ -6,13 +6,13 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { decodeQuotedPrintable } from '../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { DAY, makeCertificate } from '../support/node/formats/crypto/x509/build-certificate.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { DAY, makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const WITHIN_MS = 120_000;
 const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];

@@ -9,11 +9,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { freePort } from '../support/free-port.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { assertReportsCondition } from './assert-condition.ts';
 
 const WITHIN_MS = 120_000;

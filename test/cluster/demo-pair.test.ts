@@ -11,8 +11,8 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Counts } from '#node/admin/cli/demo-pair/tally.ts';
-import { until } from '../support/gateway/until.ts';
-import { PROGRAM } from '../support/program.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WITHIN_MS = 300_000;
 /** The checkout may be in root's home, so it is mounted at `$1` for the user `nobody`. */

@@ -8,11 +8,11 @@ import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { runningCommand } from './running-command.ts';
 
 const WITHIN_MS = 120_000;

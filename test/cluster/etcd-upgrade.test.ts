@@ -13,9 +13,9 @@ import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { readDataVersion } from '#node/cluster/membership/etcd/data-version.ts';
 import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const NEXT_ETCD = process.env.SEALGATE_TEST_NEXT_ETCD;
 const WAIT_MS = 120_000;

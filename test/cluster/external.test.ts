@@ -9,10 +9,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { authorityFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { checkBeforeInit, checkBeforeJoin } from '#node/cluster/membership/etcd/external-etcd.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { OperatorsEtcd } from './consensus/etcd/operators-etcd.ts';
 
 const PREFIX = '/tenants/sealgate/';

@@ -23,16 +23,24 @@ import {
   type Member,
   SERVICE,
   WEBMAIL_URL,
-} from '../support/cluster/ha-pair.ts';
-import { describeInOwnNetwork } from '../support/cluster/own-network.ts';
-import { type TestBrowser, testBrowser } from '../support/e2e/browser.ts';
-import { type CapturedMail, mailCatcher } from '../support/gateway/mail-catcher.ts';
-import { allowPasswordOnly } from '../support/gateway/password-only.ts';
-import { extractPdf, extractPdfPassword, extractText, pdfPartner } from '../support/gateway/pdf-partner.ts';
-import { extractCookie, portalVisitor } from '../support/gateway/portal-visitor.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { visitorAt, extractWebmailPassword as webmailPasswordIn } from '../support/gateway/webmail-stage.ts';
+} from '#test/support/cluster/ha-pair.ts';
+import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { type CapturedMail, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  extractText,
+  pdfPartner,
+} from '#test/support/gateway/pdf-partner.ts';
+import { extractCookie, portalVisitor } from '#test/support/gateway/portal-visitor.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import {
+  visitorAt,
+  extractWebmailPassword as webmailPasswordIn,
+} from '#test/support/gateway/webmail-stage.ts';
 
 const WITHIN_MS = 120_000;
 /** The goal is 10 s. This limit still catches a failover that waits for a TCP timeout or for an operator. */

@@ -6,12 +6,12 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { Wires } from '../support/cluster/wires.ts';
-import { lose, waitForLeader } from '../support/fault/cluster-nemesis.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { Wires } from '#test/support/cluster/wires.ts';
+import { lose, waitForLeader } from '#test/support/fault/cluster-nemesis.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const LENGTH_MS = 50; // One way, as between continents. A timer may fire a millisecond early.
 const WITHIN_MS = 120_000;

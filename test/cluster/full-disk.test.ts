@@ -6,12 +6,12 @@ import { after, before, it } from 'node:test';
 import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { type SmallDisk, smallDisk } from '../support/fault/small-disk.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { type SmallDisk, smallDisk } from '#test/support/fault/small-disk.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const DISK_MB = 500; // Two etcd log files take 128 MB. The rest is for the event log and each process's code cache.
 const WAIT_MS = 120_000;

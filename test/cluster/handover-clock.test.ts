@@ -1,9 +1,9 @@
 /** A takeover from a gateway whose clock is wrong. Uses a real pair and libfaketime. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { childrenOf } from '../support/fault/process-tree.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { shiftedClock } from '../support/shifted-clock.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { shiftedClock } from '#test/support/shifted-clock.ts';
 import { handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
 
 const PATIENT = 'patient@client.example';

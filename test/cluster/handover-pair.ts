@@ -2,14 +2,14 @@
 import { readdirSync } from 'node:fs';
 import { parse } from 'yaml';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { killAll } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
-import { decodeParts } from '../support/gateway/pdf-partner.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { nextHop } from '../support/node/mail/send/next-hop.ts';
+import { killAll } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { decodeParts } from '#test/support/gateway/pdf-partner.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 export const ALICE = 'alice@example.org';
 const WITHIN_MS = 120_000;

@@ -13,10 +13,10 @@ import { type KnownMember, readClusterFile } from '#node/cluster/membership/clus
 import { createQuorumClient, etcdEndpoints } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain as change, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain as change, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { assertReportsCondition } from './assert-condition.ts';
 import { flowsUntil } from './background-traffic.ts';
 import { forge, opened } from './former-cas.ts';

@@ -12,19 +12,19 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { allowPasswordOnly } from '../support/gateway/password-only.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   CLIENT,
   type IdentityProvider,
   identityProvider,
   visitProvider,
-} from '../support/node/admin/server/identity-provider.ts';
-import { softwarePasskey } from '../support/node/admin/server/software-passkey.ts';
-import { type WebClient, webClient } from '../support/node/admin/server/web-client.ts';
+} from '#test/support/node/admin/server/identity-provider.ts';
+import { softwarePasskey } from '#test/support/node/admin/server/software-passkey.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const PASSWORD = 'quince ladder tempest violin';
 const PAGE = 'https://gateway.example.org';

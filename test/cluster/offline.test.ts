@@ -9,23 +9,23 @@ import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { Wires } from '../support/cluster/wires.ts';
-import { freePort } from '../support/free-port.ts';
-import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
-import { addOurDomain } from '../support/gateway/our-domain.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { Wires } from '#test/support/cluster/wires.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import {
   extractPdf,
   extractPdfPassword,
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../support/gateway/pdf-partner.ts';
-import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
-import { extractCookie, portalVisitor } from '../support/gateway/portal-visitor.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { extractCookie, portalVisitor } from '#test/support/gateway/portal-visitor.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 180_000;
 const PUBLIC = 'https://portal.example.org';

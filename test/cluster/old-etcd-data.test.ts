@@ -7,9 +7,9 @@ import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 let cluster: ScratchCluster;
 let third: Gateway;

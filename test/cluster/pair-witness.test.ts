@@ -11,12 +11,12 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { assertReportsCondition } from './assert-condition.ts';
 import { type Replacing, replacing } from './replacing.ts';
 

@@ -8,14 +8,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { findOwners, untilTwoCopies } from '../support/cluster/two-copies.ts';
-import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { findOwners, untilTwoCopies } from '#test/support/cluster/two-copies.ts';
+import { acceptMessage, quarantineByRule } from '#test/support/cluster/waiting-messages.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 120_000;
 const CHANGES = 30;

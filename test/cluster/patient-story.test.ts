@@ -9,17 +9,17 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { killAll } from '../support/cluster/kill-gateway.ts';
-import { ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { type TestBrowser, testBrowser } from '../support/e2e/browser.ts';
-import { accessible } from '../support/e2e/page-checks.ts';
-import { freePort } from '../support/free-port.ts';
-import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
-import { extractPdf, extractPdfPassword } from '../support/gateway/pdf-partner.ts';
-import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
-import { readByPdfJs } from '../support/node/formats/pdf/pdf-reader.ts';
+import { killAll } from '#test/support/cluster/kill-gateway.ts';
+import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible } from '#test/support/e2e/page-checks.ts';
+import { freePort } from '#test/support/free-port.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { extractPdf, extractPdfPassword } from '#test/support/gateway/pdf-partner.ts';
+import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { readByPdfJs } from '#test/support/node/formats/pdf/pdf-reader.ts';
 import { type PortalFront, portalFront } from './portal-front.ts';
 
 const PUBLIC = 'https://portal.example.org';

@@ -14,20 +14,20 @@ import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { freePort } from '../support/free-port.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   extractPdf,
   extractPdfPassword,
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../support/gateway/pdf-partner.ts';
-import { alice, type PdfStage, pdfStage } from '../support/gateway/pdf-stage.ts';
-import { extractCookie, type PortalVisitor, portalVisitor } from '../support/gateway/portal-visitor.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { extractCookie, type PortalVisitor, portalVisitor } from '#test/support/gateway/portal-visitor.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 180_000;
 const PUBLIC = 'https://portal.example.org';

@@ -18,10 +18,10 @@ import {
   SPOOL_PREFIX,
   type SpoolClaim,
 } from '#node/cluster/membership/etcd/member-keys.ts';
-import { killAll, killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
+import { killAll, killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 180_000;
 const EPOCH = 5;

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { killAll, killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { killAll, killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 let cluster: ScratchCluster;
 before(async () => {

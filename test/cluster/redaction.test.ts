@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { filesContaining, META, pseudonymise } from '../support/consensus/redactions.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { filesContaining, META, pseudonymise } from '#test/support/consensus/redactions.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 240_000;
 

@@ -24,7 +24,7 @@ import {
   ScratchCluster,
   succeeds,
   type UnjoinedGateway,
-} from '../support/cluster/run-cluster.ts';
+} from '#test/support/cluster/run-cluster.ts';
 
 const HOUR_MS = 3_600_000;
 const ID = 2; // An index into the parts of a token: SG1, CA, ID, secret.

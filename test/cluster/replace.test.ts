@@ -9,10 +9,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { readClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { acceptMessage } from '../support/cluster/waiting-messages.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type ClusterPageOf, clusterPageOf } from './cluster-page.ts';
 import { type Replacing, replacing } from './replacing.ts';
 

@@ -1,5 +1,5 @@
 /** Runs `sealgate cluster replace`, which prints the join instructions and waits until the new machine has joined. */
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type RunningCommand, runningCommand } from './running-command.ts';
 
 const JOIN = /on the new machine: sealgate (?:cluster|witness) join (\S+) (\S+)/;

@@ -8,10 +8,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 120_000;
 const [ANNA, TEAM, BOB] = ['anna@ours.example', 'it@ours.example', 'bob@partner.example'];

@@ -8,11 +8,11 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { untilTwoCopies } from '../support/cluster/two-copies.ts';
-import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { untilTwoCopies } from '#test/support/cluster/two-copies.ts';
+import { acceptMessage, quarantineByRule } from '#test/support/cluster/waiting-messages.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 let cluster: ScratchCluster;
 let first: Gateway;

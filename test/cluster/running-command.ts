@@ -1,8 +1,8 @@
 /** Runs a `sealgate` command with a gateway's settings, so that a test can watch its output and kill it. */
 import { spawn } from 'node:child_process';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
-import { PROGRAM } from '../support/program.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WITHIN_MS = 240_000;
 

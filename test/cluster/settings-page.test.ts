@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { accessible, fitsWidth } from '../support/e2e/page-checks.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
 import { type ClusterPageOf, clusterPageOf } from './cluster-page.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;

@@ -12,12 +12,12 @@ import { after, before, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { SettingsComparison } from '#node/admin/features/system/settings/settings-types.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { freePort } from '../support/free-port.ts';
-import { publishRules } from '../support/gateway/dkim-stage.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { publishRules } from '#test/support/gateway/dkim-stage.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WAIT_MS = 120_000;
 let cluster: ScratchCluster;

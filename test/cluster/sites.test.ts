@@ -8,12 +8,12 @@ import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { acceptMessage } from '../support/cluster/waiting-messages.ts';
-import { Wires } from '../support/cluster/wires.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
+import { Wires } from '#test/support/cluster/wires.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 180_000;
 const OURS = 'ours.example';

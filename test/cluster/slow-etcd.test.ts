@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { after, before, it } from 'node:test';
-import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { freePort } from '../support/free-port.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { OperatorsEtcd } from './consensus/etcd/operators-etcd.ts';
 
 const PREFIX = '/sealgate/slow/';

@@ -11,12 +11,12 @@ import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
-import { allowPasswordOnly } from '../support/gateway/password-only.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const APPEARS_MS = 30_000;
 const ALICE = 'alice@from-1.example';

@@ -8,13 +8,13 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { killAll, listPids } from '../support/cluster/kill-gateway.ts';
-import { ScratchCluster } from '../support/cluster/run-cluster.ts';
-import { childrenOf } from '../support/fault/process-tree.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
+import { killAll, listPids } from '#test/support/cluster/kill-gateway.ts';
+import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 180_000;
 const LOAD_MAILS = 100; // When the gateway dies, many messages are in flight and many are already delivered and discarded.

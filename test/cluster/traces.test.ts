@@ -15,12 +15,12 @@ import type {
   MessageTraceResult,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { childrenOf } from '../support/fault/process-tree.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { submit } from '../support/gateway/submit.ts';
-import { until } from '../support/gateway/until.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 120_000;
 const DOMAIN = 'ours.example';

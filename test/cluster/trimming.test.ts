@@ -6,9 +6,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { stopEtcdMembers } from '../support/cluster/process-watchdog.ts';
-import { addDomain, cli, ScratchCluster } from '../support/cluster/run-cluster.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, cli, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 const CHANGES = 40;
 const KEPT = 10;

@@ -11,8 +11,8 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { ClusterStage, listViolations } from '../support/fault/cluster-stage.ts';
-import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { ClusterStage, listViolations } from '#test/support/fault/cluster-stage.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 const OLD = '2';
 const SEED = 12;

@@ -9,9 +9,9 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createServer, type Server, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { Wires } from '../support/cluster/wires.ts';
-import { freePort } from '../support/free-port.ts';
-import { until } from '../support/gateway/until.ts';
+import { Wires } from '#test/support/cluster/wires.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const HERE = '/folder/of/the/server';
 const THERE = '/folder/of/the/dialer';

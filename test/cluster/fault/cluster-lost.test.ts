@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { stopAndLose } from '../../support/fault/cluster-lost.ts';
-import { listViolations } from '../../support/fault/cluster-stage.ts';
+import { stopAndLose } from '#test/support/fault/cluster-lost.ts';
+import { listViolations } from '#test/support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const PAST = 2000; // The number of events before the new gateway joins: more than one chunk of the log.

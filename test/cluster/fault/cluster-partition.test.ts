@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cutWires } from '../../support/fault/cluster-partition.ts';
-import { listViolations } from '../../support/fault/cluster-stage.ts';
+import { cutWires } from '#test/support/fault/cluster-partition.ts';
+import { listViolations } from '#test/support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const ROUNDS = 1;

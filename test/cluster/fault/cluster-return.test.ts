@@ -8,8 +8,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { comeBackAll } from '../../support/fault/cluster-return.ts';
-import { listViolations } from '../../support/fault/cluster-stage.ts';
+import { comeBackAll } from '#test/support/fault/cluster-return.ts';
+import { listViolations } from '#test/support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 407_059);
 

@@ -7,13 +7,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as wait } from 'node:timers/promises';
-import { killWithEtcd } from '../../support/cluster/kill-gateway.ts';
-import { addDomain, cli, ScratchCluster, succeeds } from '../../support/cluster/run-cluster.ts';
-import { acceptMessage } from '../../support/cluster/waiting-messages.ts';
-import { filesContaining } from '../../support/consensus/redactions.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
+import { filesContaining } from '#test/support/consensus/redactions.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 240_000;
 const SEARCH_EVERY_MS = 3000; // A search reads etcd's write-ahead log, which has over 100 MB.

@@ -12,20 +12,20 @@ import { after, before, describe, it } from 'node:test';
 import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { cli } from '../../support/cluster/run-cluster.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { extractPdfPassword } from '../../support/gateway/pdf-partner.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { secondVerifier } from '../../support/node/admin/audit/second-verifier.ts';
+import { cli } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { extractPdfPassword } from '#test/support/gateway/pdf-partner.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
+import { secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
 import {
   opensslTsa,
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+} from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const bob = 'bob@partner.example'; // Has a certificate.
 const paula = 'paula@pdf.example';

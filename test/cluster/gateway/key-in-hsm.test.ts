@@ -7,11 +7,11 @@ import type { GatewayStatus } from '#node/admin/features/monitoring/status/statu
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import type { NamedRun } from '#projections/backups.ts';
-import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type SoftHsm, softHsm } from '../../support/node/pki/hsm/softhsm.ts';
+import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const MOVED_MS = 120_000;
 let soft: SoftHsm;

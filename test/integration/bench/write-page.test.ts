@@ -5,8 +5,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { figureOf } from '../../manual/bench/bench-row.ts';
-import { type PageRun, writePage } from '../../manual/bench/write-page.ts';
+import { figureOf } from '#test/manual/bench/bench-row.ts';
+import { type PageRun, writePage } from '#test/manual/bench/write-page.ts';
 
 const PAGE = 'docs/reference/benchmarks.md';
 

@@ -10,7 +10,7 @@
  */
 import { writeSync } from 'node:fs';
 import type { LogError } from '#consensus/event-log.ts';
-import { draft, openLog } from '../../support/consensus/scratch-log.ts';
+import { draft, openLog } from '#test/support/consensus/scratch-log.ts';
 
 const WRITERS = 8;
 

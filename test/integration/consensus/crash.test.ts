@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { all, draft, openLog, removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
+import { all, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const CHILD = fileURLToPath(new URL('./child-append.ts', import.meta.url));
 const KILLS = 20;

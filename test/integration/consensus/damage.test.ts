@@ -14,7 +14,7 @@ import {
   openLog,
   removeFolder,
   scratchFolder,
-} from '../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 120;
 const FLIPS_PER_FILE = 25; // Spread over the file, with a shifting offset so that no structure is always missed.

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SMTPServer } from 'smtp-server';
-import { submit } from '../../support/gateway/submit.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 
 const PAUSE_MS = 400;
 const SETTLE_MS = 180_000;

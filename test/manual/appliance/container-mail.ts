@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import type { ContainerNetwork, NetworkHost } from './container-network.ts';
 import type { Ended } from './container-services.ts';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 /** What the package needs and recommends, and what the tests use. */
 const PACKAGES = [

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 export const DISK_BYTES = 8 * 2 ** 30;
 /** Allows for emulation on a busy machine. */

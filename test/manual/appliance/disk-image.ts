@@ -15,8 +15,8 @@ import { join, resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import type { Page } from 'playwright-core';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { buildDiskImage } from '../../../deploy/disk-image/build-disk-image.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { DISK_BYTES, TIMEOUT_MS, type VirtualMachine, virtualMachine } from './disk-image-machine.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;

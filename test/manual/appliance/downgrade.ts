@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { until } from '#test/support/gateway/until.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
 import { resolveSource } from '../../../deploy/debian/source.ts';
-import { until } from '../../support/gateway/until.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { until } from '#test/support/gateway/until.ts';
+import { type SubnetMachine, subnet } from '#test/support/subnet.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type SubnetMachine, subnet } from '../../support/subnet.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const [HOST, ADDRESS] = ['192.0.2.10', '192.0.2.10/24'];

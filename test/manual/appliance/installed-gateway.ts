@@ -1,7 +1,7 @@
 /** A Debian machine with a Sealgate package, and helpers for the tests that run on it. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WAIT_MS = 180_000;

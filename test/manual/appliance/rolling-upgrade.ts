@@ -13,8 +13,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { UpgradeStatus } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { buildPackage } from '../../../deploy/debian/build-package.ts';
-import { until } from '../../support/gateway/until.ts';
 import type { MailFlow } from './child-mail-flow.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 

@@ -1,8 +1,8 @@
 /** The gateway with each process running as a systemd service under its own user. Needs root, mmdebstrap and systemd-container. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { CONTENT_RULE, DOCUMENT_MAIL, mailWith } from '#test/support/gateway/document-mail.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
-import { CONTENT_RULE, DOCUMENT_MAIL, mailWith } from '../../support/gateway/document-mail.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const EXPOSURE_MAX = 2;

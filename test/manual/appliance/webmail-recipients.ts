@@ -4,7 +4,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 export const WEBMAIL_NAME = 'mail.example.org';
 export const WEBMAIL_RULES = `version: 1

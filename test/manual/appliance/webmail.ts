@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { until } from '#test/support/gateway/until.ts';
+import { type SubnetMachine, subnet } from '#test/support/subnet.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type SubnetMachine, subnet } from '../../support/subnet.ts';
 import { type InstalledGateway, installedGateway } from './installed-gateway.ts';
 import {
   WEBMAIL_NAME,

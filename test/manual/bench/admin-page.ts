@@ -2,9 +2,9 @@
  * P25 for the admin UI: the compressed size of a running gateway's overview with all its resources, and its largest
  * contentful paint.
  */
-import { testBrowser } from '../../support/e2e/browser.ts';
-import { builtPage } from '../../support/e2e/built-page.ts';
-import { runTryOut } from '../../support/e2e/demo-gateway.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
+import { runTryOut } from '#test/support/e2e/demo-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 

@@ -5,7 +5,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { mailAuthority } from './mail-authority.ts';
 
 export const SENDER = 'alice@example.org';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 const BATCH = 100;
 const BATCHES_AT_ONCE = 10;

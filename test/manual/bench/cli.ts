@@ -3,8 +3,8 @@
  * without a compile cache, in turns with an empty Node.js process.
  */
 import { execFile } from 'node:child_process';
-import { runGateway } from '../../support/gateway/run-gateway.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { runGateway } from '#test/support/gateway/run-gateway.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { furnish, PASS_THROUGH } from './bench-gateway.ts';
 import { alternate, type BenchRow, figureOf, pairsOf, rowOf } from './bench-row.ts';
 

@@ -1,5 +1,5 @@
 /** P32: reads and licenses 20,000 users from OpenLDAP, initially and without changes. */
-import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '../../support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { ldapDirectory } from './ldap-directory.ts';
 import { peakMb, resetPeak, residentMb } from './process-memory.ts';

@@ -1,5 +1,5 @@
 /** The measurement shared by all parts of P27: CPU time per message across all gateway processes, and how it scales. */
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type BenchRow, digits, figureOf } from './bench-row.ts';
 import { costOf } from './processor-time.ts';
 import { scaled } from './scale.ts';

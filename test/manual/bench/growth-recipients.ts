@@ -7,7 +7,7 @@ import {
   pem,
   type TestCertificate,
   userCertificate,
-} from '../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, median } from './bench-row.ts';
 import { type Costs, carry, mailCost, type Stand, slopeRow, type Traffic } from './growth-cost.ts';

@@ -6,7 +6,7 @@ import { createReadScheduler } from '#node/admin/features/users/directory-sync/s
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
-import { realParts } from '../../support/node/admin/server/real-parts.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 /** `rewrite` may change each search before it is sent. */
 export async function ldapDirectory(settings: object, rewrite = (search: DirectorySearch) => search) {

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { buildRecord, decodeRecord, encodeCanonical } from '#consensus/event-codec.ts';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
-import { testKeys, testSigner } from '../../support/consensus/scratch-log.ts';
+import { testKeys, testSigner } from '#test/support/consensus/scratch-log.ts';
 import { alternate, type BenchRow, figureOf, rowOf } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 

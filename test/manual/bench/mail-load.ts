@@ -2,8 +2,8 @@
 
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 export const POSTFIX_ENV = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
 const ARRIVAL_MS = 90_000; // After this, a message counts as lost and the benchmark fails.

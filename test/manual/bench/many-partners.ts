@@ -27,15 +27,15 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   DAY,
   extension,
   makeCertificate,
   rfc822,
   type TestCertificate,
-} from '../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { byOperator, record } from './bulk-events.ts';
 
 const KNOWN_MS = 300_000;

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
-import { AD_ADMIN, AD_BASE, startSamba } from '../../support/gateway/samba.ts';
+import { AD_ADMIN, AD_BASE, startSamba } from '#test/support/gateway/samba.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { ldapDirectory } from './ldap-directory.ts';
 import { scaled } from './scale.ts';

@@ -1,7 +1,7 @@
 /** Measures the compressed size of a page with all its resources, and its largest contentful paint. */
 import { gzipSync } from 'node:zlib';
 import type { Response } from 'playwright-core';
-import type { TestBrowser } from '../../support/e2e/browser.ts';
+import type { TestBrowser } from '#test/support/e2e/browser.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const ROUNDS = 5;

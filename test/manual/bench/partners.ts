@@ -9,7 +9,7 @@ import { createCertificateValidator } from '#node/pki/validation/certificate-val
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { benchGateway, NO_NEXT_HOP, protectedBy } from './bench-gateway.ts';
 import { type BenchRow, figureOf, quantile } from './bench-row.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import { answering, POSTFIX_ENV } from './mail-load.ts';
 import type { Peer } from './peer-haraka.ts';
 

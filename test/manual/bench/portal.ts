@@ -3,8 +3,8 @@
  * Debian's Chromium.
  */
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
-import { testBrowser } from '../../support/e2e/browser.ts';
-import { demoPortal, look, MESSAGE_KEY, valid } from '../../support/node/partners/portal/demo-portal.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { demoPortal, look, MESSAGE_KEY, valid } from '#test/support/node/partners/portal/demo-portal.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 

@@ -1,6 +1,6 @@
 /** The memory of processes in megabytes, as reported by the kernel. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { processesOf } from './bench-gateway.ts';
 
 const fieldMb = (path: string, field: string): number =>

@@ -1,6 +1,6 @@
 /** The CPU time of a gateway or a comparison server, as reported by the kernel. */
 import { readdirSync, readFileSync } from 'node:fs';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { processesOf } from './bench-gateway.ts';
 
 const TICK_MS = 10; // USER_HZ. Unlike the more precise per-thread times, this counter includes threads that have exited.

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureOf, median, rowOf } from './bench-row.ts';
 import { gatewayMb } from './process-memory.ts';

@@ -2,7 +2,7 @@
 
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { AT, meta, SETTINGS, scratchGateway } from '../../support/node/pki/ca/scratch-gateway.ts';
+import { AT, meta, SETTINGS, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 

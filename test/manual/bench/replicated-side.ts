@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
-import { EtcdMembers } from '../../support/consensus/etcd/etcd-members.ts';
-import { ScratchCluster } from '../../support/consensus/replicated/scratch-cluster.ts';
-import { CLUSTER } from '../../support/consensus/scratch-log.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { CLUSTER } from '#test/support/consensus/scratch-log.ts';
 
 const EMPTY = { position: 0n, hash: new Uint8Array(32), generation: 1 };
 const VALUE_BYTES = 256;

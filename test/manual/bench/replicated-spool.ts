@@ -3,8 +3,8 @@
  * time to 250 for sequential messages. The cluster has one voter and one follower; both sides deliver to the same sink.
  */
 
-import { ScratchCluster } from '../../support/cluster/run-cluster.ts';
-import { until } from '../../support/gateway/until.ts';
+import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { bareConnection } from './bare-smtp.ts';
 import { benchGateway, furnish, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { alternate, type BenchRow, median, type Round, rowOf } from './bench-row.ts';

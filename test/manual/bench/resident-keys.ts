@@ -4,7 +4,7 @@
  */
 
 import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
-import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import { benchGateway, importPartner, PARTNER, protectedBy } from './bench-gateway.ts';
 import { alternate, type BenchRow, rowOf } from './bench-row.ts';
 import { countingSink, throughput } from './mail-load.ts';

@@ -10,7 +10,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { DAY, pem, root, userCertificate } from '../../support/node/formats/crypto/x509/build-certificate.ts';
+import { DAY, pem, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { alternate, type BenchRow, figureOf, quantile, rowOf } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 

@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
-import { buildProgram } from '../../support/build-program.ts';
+import { buildProgram } from '#test/support/build-program.ts';
 import type { Result } from './bench-row.ts';
 import { BENCHMARKS } from './benchmarks.ts';
 import { tablesOf } from './report.ts';

@@ -1,6 +1,6 @@
 /** The content of the benchmarks' messages. Sizes are bytes on the wire before any protection. */
 import { randomBytes } from 'node:crypto';
-import { seededRandom } from '../../support/fault/seeded-random.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
 
 export const KB = 1000;
 export const MB = 1000 * KB;

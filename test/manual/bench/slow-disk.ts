@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { bareConnection } from './bare-smtp.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
 import { type BenchRow, figureOf, inRounds } from './bench-row.ts';

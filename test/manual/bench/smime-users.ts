@@ -1,6 +1,6 @@
 /** The user Alice and the external user Bob, with a pair of addresses for each RSA key size, and what OpenSSL does for them. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { importFile } from './bench-gateway.ts';
 import { type MailAuthority, PKCS12_PASSWORD } from './mail-authority.ts';
 import { messageOf, TEXT_ONLY_BYTES, textEntity, withCrLf } from './sample-messages.ts';

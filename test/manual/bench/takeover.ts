@@ -3,12 +3,12 @@
  * of them, including the production lease (15 s), which has to expire first.
  */
 
-import { addDomain, ScratchCluster } from '../../support/cluster/run-cluster.ts';
-import { lose } from '../../support/fault/cluster-nemesis.ts';
-import { childrenOf } from '../../support/fault/process-tree.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { lose } from '#test/support/fault/cluster-nemesis.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { ROUNDS } from './scale.ts';
 

@@ -3,7 +3,7 @@
  * destination, so one clock is used.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { bareConnection, bareServer, type Envelope } from './bare-smtp.ts';
 
 const CONNECTIONS = 20;

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { extractPdf, extractPdfPassword, pdfPartner } from '../../support/gateway/pdf-partner.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { extractPdf, extractPdfPassword, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
 import { type GpgHome, gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';

@@ -1,7 +1,7 @@
 /** P25 for webmail: the page of a message, as an external user sees it after signing in. P28: opening a large mailbox. */
 import assert from 'node:assert/strict';
-import { testBrowser } from '../../support/e2e/browser.ts';
-import { type MailboxStage, mailboxStage } from '../../support/node/partners/webmail/mailbox-stage.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { type MailboxStage, mailboxStage } from '#test/support/node/partners/webmail/mailbox-stage.ts';
 import { type BenchRow, figureOf, inRounds } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 import { ROUNDS, scaled } from './scale.ts';

@@ -9,8 +9,8 @@
  *                                   second copy, and fails unless it detects lost messages
  */
 import { spawnSync } from 'node:child_process';
-import { CLUSTER_RUNS, runCluster } from '../../support/fault/cluster-runs.ts';
-import { killUnderLoad } from '../../support/fault/kill-load.ts';
+import { CLUSTER_RUNS, runCluster } from '#test/support/fault/cluster-runs.ts';
+import { killUnderLoad } from '#test/support/fault/kill-load.ts';
 
 const FUZZ_SECONDS = 120;
 const FUZZED = [

@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import type { PdfResult } from '#node/formats/pdf/port.ts';
 import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
-import { htmlMail, PASSWORD, pdfRequest, textMail } from '../../support/node/formats/pdf/pdf-tools.ts';
-import { localBrowser } from '../../support/node/formats/render/local-browser.ts';
+import { htmlMail, PASSWORD, pdfRequest, textMail } from '#test/support/node/formats/pdf/pdf-tools.ts';
+import { localBrowser } from '#test/support/node/formats/render/local-browser.ts';
 
 const MAILS = new URL('../../support/fixtures/gallery/', import.meta.url);
 const PICTURES = `${import.meta.dirname}/../../../docs/images/pdf/`;

@@ -1,7 +1,7 @@
 /** A snapshot of a gateway's resource use: memory, descriptors and threads per process, and files and bytes per folder. */
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { processesOf } from '../bench/bench-gateway.ts';
 
 export type Unit = 'heap MB' | 'own memory MB' | 'PSS MB' | 'descriptors' | 'threads' | 'files' | 'disk MB';

@@ -1,8 +1,8 @@
 /** Sends messages and acts as their next hop, so that it knows the outcome of each. Only messages in flight are kept in memory. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { SMTPServer } from 'smtp-server';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 import { DEFERRED, type MailKind, PDF_SENDER, REFUSED } from './mail-kinds.ts';
 
 const IN_FLIGHT_MAX = 200; // The sender waits for a gateway that cannot keep up.

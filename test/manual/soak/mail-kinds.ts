@@ -1,6 +1,6 @@
 /** The messages of a soak test: what is sent, how often, and what must arrive. */
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';

@@ -5,10 +5,10 @@
 
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { IDLE_HEADER } from '#node/admin/server/api/request-guard.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { webClient } from '../../support/node/admin/server/web-client.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const PAGES = [
   ...['status.overview', 'queue.list', 'policy.state', 'people.domains', 'alarms.history'].map(

@@ -4,7 +4,7 @@
  * Needs root, OpenSSL and GnuPG.
  */
 import { parseArgs } from 'node:util';
-import { buildProgram } from '../../support/build-program.ts';
+import { buildProgram } from '#test/support/build-program.ts';
 import { isTooMuch } from './growth.ts';
 
 const FAULTS_REPORTED_MAX = 100;

@@ -2,9 +2,9 @@
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { waitForDiskIdle } from '../../support/gateway/disk-changes.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { furnish, processesOf } from '../bench/bench-gateway.ts';
 import { heapProbe, readGauges } from './gauges.ts';
 import { type Growth, growthIn, isTooMuch, type Sample } from './growth.ts';

@@ -10,7 +10,7 @@
  */
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
-import { builtPage } from '../../support/e2e/built-page.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
 import { OPERATOR, sampleWeek } from './sample-week.ts';
 import { everyPage, manualPictures } from './screenshots.ts';
 

@@ -11,15 +11,15 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
-import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-ca.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
-import { tlsServerFiles } from '../../support/tls-server-files.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 import {
   BUSY_DOMAIN,
   DOMAIN,

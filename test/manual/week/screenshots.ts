@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BrowserContextOptions, Page } from 'playwright-core';
-import { testBrowser } from '../../support/e2e/browser.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { allRoutes, navigate, settled, watchCalls } from '../../system/e2e/routes.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { allRoutes, navigate, settled, watchCalls } from '#test/system/e2e/routes.ts';
 import { OPERATOR } from './sample-week.ts';
 import { DOMAIN, USERS, WITH_SMIME } from './traffic.ts';
 

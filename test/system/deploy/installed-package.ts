@@ -13,9 +13,9 @@ import { after } from 'node:test';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { MailboxMessage, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { runTryOut } from '../../support/e2e/demo-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { runTryOut } from '#test/support/e2e/demo-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const NOBODY = 65_534;
 const ARRIVAL_MS = 120_000;

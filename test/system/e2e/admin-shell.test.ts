@@ -10,8 +10,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { addUsers } from '#test/support/node/admin/server/seed.ts';
-import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the admin UI', () => {

@@ -14,6 +14,7 @@ import type {
   ApprovalPolicyState,
   ApprovalRow,
 } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import {
   ANNA,
@@ -27,7 +28,6 @@ import {
   validFor,
 } from '#test/support/node/admin/server/seed.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the approvals page', () => {

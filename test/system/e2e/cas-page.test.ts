@@ -10,12 +10,12 @@ import type { Page } from 'playwright-core';
 import type { OutstandingRevocation } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { ANNA, addSmimeKeys, addUsers } from '#test/support/node/admin/server/seed.ts';
 import { DIGICERT, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
 import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/est-server.ts';
 import type { VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
 import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the internal CA page', () => {

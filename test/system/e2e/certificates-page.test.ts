@@ -15,6 +15,7 @@ import type {
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import {
   ANNA,
   addLeasKey,
@@ -29,7 +30,6 @@ import {
 } from '#test/support/node/admin/server/seed.ts';
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 /** The first eight digits of a fingerprint, as the page groups them. */

@@ -11,11 +11,11 @@ import type { Page } from 'playwright-core';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
+import { savedOctets } from '#test/support/e2e/browser.ts';
 import { ANNA, PETRA } from '#test/support/node/admin/server/seed.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { append, traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
-import { savedOctets } from '../../support/e2e/browser.ts';
 import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the cloud mail servers page', () => {

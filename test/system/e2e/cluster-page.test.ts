@@ -11,16 +11,16 @@ import type { Page } from 'playwright-core';
 import { toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
-import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
-import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import {
   degraded,
   glanceOf,
   pairWithWitness,
   single,
-} from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
-import { journals } from '../../support/node/admin/server/trace-fixture.ts';
+} from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
+import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { webClient } from '../../support/node/admin/server/web-client.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { DESKTOP, PHONE } from './page-stage.ts';
 
 const PASSWORD = 'quince ladder tempest violin';

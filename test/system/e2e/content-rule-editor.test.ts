@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
-import { type ClusterPageOf, clusterPageOf } from '../../cluster/cluster-page.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { type ClusterPageOf, clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 let gateway: Gateway;

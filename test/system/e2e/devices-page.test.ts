@@ -10,8 +10,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { openDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { eventually } from '#test/support/node/admin/server/seed-mail.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the devices and relays page', () => {

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { DkimState } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the DKIM and ARC page', () => {

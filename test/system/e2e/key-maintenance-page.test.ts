@@ -11,9 +11,9 @@ import type { Page } from 'playwright-core';
 import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { ANNA, addSmimeKeys, addUsers, policyState } from '#test/support/node/admin/server/seed.ts';
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the key store', () => {

@@ -8,17 +8,17 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
+import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   ALICE,
   type PublishedUsers,
   publishedUsers,
-} from '../../support/node/partners/key-server/published-users.ts';
+} from '#test/support/node/partners/key-server/published-users.ts';
 import {
   type RunningKeyServer,
   runningKeyServer,
-} from '../../support/node/partners/key-server/running-key-server.ts';
+} from '#test/support/node/partners/key-server/running-key-server.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const SEARCHES = {

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { PETRA, partnerCertificate } from '#test/support/node/admin/server/seed.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the key servers page', () => {

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { builtPage } from '../../support/e2e/built-page.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { IS_DRAWN, OFFERED } from '../../support/e2e/page-checks.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
+import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
+import { IS_DRAWN, OFFERED } from '#test/support/e2e/page-checks.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { Keys } from './keys.ts';
 
 const TIMEOUT_MS = 120_000;

@@ -1,6 +1,6 @@
 /** Simulates a keyboard-only user. Locators only identify the target; nothing is focused, filled or clicked by script. */
 import type { Locator, Page } from 'playwright-core';
-import { until } from '../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { CONTROLS, FOCUS_FAULT, NOTE_STOPS, ROUND_FAULTS } from './focus-faults.ts';
 
 const TIMEOUT_MS = 120_000;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { PARTNER_CA, pemOf } from '#test/support/node/admin/server/seed.ts';
-import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 let stage: PageStage;

@@ -7,12 +7,11 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
+import { accessible, fitsWidth, OFFERED } from '#test/support/e2e/page-checks.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { addUsers } from '#test/support/node/admin/server/seed.ts';
-import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { MAIL_ID, writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
-import { accessible, fitsWidth, OFFERED } from '../../support/e2e/page-checks.ts';
-import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 import { forbiddenCalls, navigate, settled, watchCalls } from './routes.ts';
 

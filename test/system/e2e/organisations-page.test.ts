@@ -11,8 +11,8 @@ import { organisationDecider, organisationStream } from '#domain/users/organisat
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { publishRules } from '#test/support/node/admin/server/seed.ts';
-import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the admin UI with two organisations', () => {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Page, Response } from 'playwright-core';
-import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 import { allRoutes, settled, watchCalls } from './routes.ts';
 

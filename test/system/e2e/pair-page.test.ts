@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { pairWithWitness } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
-import { pairWithWitness } from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
+import { savedOctets, type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
 import { headOf } from './past-queries.ts';
 import type { PastStage } from './past-stage.ts';
 

@@ -4,7 +4,7 @@ import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
 import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import { PAST_PROCEDURES } from '../../support/node/admin/server/declared-procedures.ts';
+import { PAST_PROCEDURES } from '#test/support/node/admin/server/declared-procedures.ts';
 import { ALICE, PAUL, type Things } from './past-changes.ts';
 
 export type Answers = Readonly<Record<string, unknown>>;

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { until } from '../../support/gateway/until.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
+import { until } from '#test/support/gateway/until.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('the PDF mail page', () => {

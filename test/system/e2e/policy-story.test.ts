@@ -12,14 +12,14 @@ import { type AdminClient, createAdminClient } from '#node/admin/client/admin-cl
 import type { RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { builtPage } from '../../support/e2e/built-page.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
+import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { headOf } from './past-queries.ts';
 
 const WAIT_MS = 120_000;

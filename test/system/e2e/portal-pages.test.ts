@@ -18,15 +18,15 @@ import type {
   SessionView,
   SignInResult,
 } from '#node/partners/portal/backend/port.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   type DemoPortal,
   demoPortal,
   look,
   MESSAGE_KEY,
   valid,
-} from '../../support/node/partners/portal/demo-portal.ts';
+} from '#test/support/node/partners/portal/demo-portal.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const NARROW = { width: 320, height: 700 };

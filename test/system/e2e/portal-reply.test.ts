@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import type { BrowserContext, Page } from 'playwright-core';
 import type { PortalBackend, SessionView, Submission } from '#node/partners/portal/backend/port.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { type DemoPortal, demoPortal, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { type DemoPortal, demoPortal, look, valid } from '#test/support/node/partners/portal/demo-portal.ts';
 
 const MESSAGE_KEYS = ['letter-to-alice-', 'letter-to-bertha'] as const;
 type Valid = Extract<SessionView, { kind: 'valid' }>;

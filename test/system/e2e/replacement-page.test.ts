@@ -10,13 +10,13 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { ClusterMemberRow } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import {
   degraded,
   newcomer,
   pairWithWitness,
-} from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
+} from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
-import { OFFERED } from '../../support/e2e/page-checks.ts';
+import { OFFERED } from '#test/support/e2e/page-checks.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 import { forbiddenCalls, menuRoutes, navigate, watchCalls } from './routes.ts';
 

@@ -1,7 +1,7 @@
 /** The routes of the admin UI, read from its router, and navigation between them without a page load. */
 import type { Page } from 'playwright-core';
-import { IS_DRAWN } from '../../support/e2e/page-checks.ts';
-import { until } from '../../support/gateway/until.ts';
+import { IS_DRAWN } from '#test/support/e2e/page-checks.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const TIMEOUT_MS = 120_000;
 

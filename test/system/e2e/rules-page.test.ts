@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import {
   ANNA,
   addPetrasCertificate,
@@ -19,7 +20,6 @@ import {
   saveDraft as saveDraftByCli,
 } from '#test/support/node/admin/server/seed.ts';
 import { arrival, sendFromAnna } from '#test/support/node/admin/server/seed-mail.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the policy page', () => {

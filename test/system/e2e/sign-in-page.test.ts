@@ -13,8 +13,8 @@ import {
   CLIENT,
   type IdentityProvider,
   identityProvider,
-} from '../../support/node/admin/server/identity-provider.ts';
-import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
+} from '#test/support/node/admin/server/identity-provider.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('signing in to the admin UI', () => {

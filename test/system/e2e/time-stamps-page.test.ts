@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { policyState } from '#test/support/node/admin/server/seed.ts';
 import { opensslTsa, serveTsa } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
-import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the time stamps page', () => {

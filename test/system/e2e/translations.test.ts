@@ -15,10 +15,10 @@ import { listProcedures } from '#node/admin/server/api/access-rules.ts';
 import { describeChange } from '#node/admin/server/api/change-text.ts';
 import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
+import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
 import { FORMS } from '../../../admin-ui/src/app/search-fields.ts';
 import { translateRulePhrase } from '../../../admin-ui/src/pages/approvals/change-phrases.ts';
-import { adminTexts } from '../../support/admin-texts.ts';
-import { listEventSchemas } from '../../support/domain/event-schemas.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
 

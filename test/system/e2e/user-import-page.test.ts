@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
-import { buildSheet, buildWorkbook } from '../../support/node/admin/workbook.ts';
+import { buildSheet, buildWorkbook } from '#test/support/node/admin/workbook.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 let stage: PageStage;

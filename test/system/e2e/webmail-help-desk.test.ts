@@ -11,18 +11,18 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { decodeQuotedPrintable, type MailCatcher, mailCatcher } from '../../support/gateway/mail-catcher.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { decodeQuotedPrintable, type MailCatcher, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractWebmailPassword,
   type Visitor,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
+} from '#test/support/gateway/webmail-stage.ts';
 import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;

@@ -10,15 +10,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { startFirefox } from '../../support/e2e/firefox.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { startFirefox } from '#test/support/e2e/firefox.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   ADDRESS,
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../support/node/partners/webmail/mailbox-stage.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const PHONE = { width: 360, height: 740 };

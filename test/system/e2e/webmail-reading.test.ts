@@ -7,13 +7,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
 import {
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../support/node/partners/webmail/mailbox-stage.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const DAY_MS = 86_400_000;
 const head = 'From: "Dr. Anna Berg" <anna@example.org>\nTo: mia@client.example\nMIME-Version: 1.0\n';

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../support/e2e/page-checks.ts';
-import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
+import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
+import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

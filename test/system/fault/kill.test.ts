@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { killUnderLoad } from '../../support/fault/kill-load.ts';
+import { killUnderLoad } from '#test/support/fault/kill-load.ts';
 
 const KILLS = Number(process.env.SEALGATE_FAULT_KILLS ?? 15);
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);

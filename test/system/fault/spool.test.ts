@@ -11,15 +11,15 @@ import { mkdtempDisposableSync, readdirSync, readFileSync, rmSync, watch, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, it } from 'node:test';
-import { smallDisk } from '../../support/fault/small-disk.ts';
-import { startSyncService } from '../../support/node/host/sync-service.ts';
+import { smallDisk } from '#test/support/fault/small-disk.ts';
+import { startSyncService } from '#test/support/node/host/sync-service.ts';
 import {
   type ChildReceive,
   childReceive,
   endAllChildren,
-} from '../../support/node/mail/receive/child-receive.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
-import { type SpoolFolder, spoolFolder } from '../../support/node/mail/receive/running-receive.ts';
+} from '#test/support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/running-receive.ts';
 
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;

@@ -1,10 +1,10 @@
 /** An ACME CA that sends its challenges to a gateway, signed with the key in its DNS zone, and reads the responses. */
 import { generateKeyPairSync } from 'node:crypto';
 import { createTransport } from 'nodemailer';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type AcmeServer, acmeServer, type ChallengeMail } from '../../support/node/pki/ca/acme-server.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { type AcmeServer, acmeServer, type ChallengeMail } from '#test/support/node/pki/ca/acme-server.ts';
 
 const TXT = 16;
 

@@ -29,12 +29,12 @@ import { formatBackupName, parseBackupName } from '#node/admin/backup/format/bac
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
 import type { BackupState } from '#node/admin/features/system/backup/backup-types.ts';
-import { freePort } from '../../support/free-port.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { NO_S3_SERVER, type S3Server, s3Server } from '../../support/node/admin/backup/s3-server.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { NO_S3_SERVER, type S3Server, s3Server } from '#test/support/node/admin/backup/s3-server.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { alice, bob, pkcs7, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const WAIT_MS = 120_000;

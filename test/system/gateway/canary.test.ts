@@ -13,18 +13,18 @@ import { after, before, describe, it } from 'node:test';
 import { decryptKey, readPrivateKey } from 'openpgp';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
   extractPdf,
   extractPdfPassword,
   extractText,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { alice, bob, pkcs7, statusOf, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const dora = 'dora@example.org';

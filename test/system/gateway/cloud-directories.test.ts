@@ -8,15 +8,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { stringify } from 'yaml';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import {
   ADMIN,
   CLIENT_ID,
   type CloudDirectoryServer,
   cloudDirectoryServer,
   TENANT,
-} from '../../support/node/admin/features/users/cloud-directory-server.ts';
+} from '#test/support/node/admin/features/users/cloud-directory-server.ts';
 
 let gateway: Gateway;
 let cloud: CloudDirectoryServer;

@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { publishRules } from '../../support/gateway/dkim-stage.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type CliRunResult, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { publishRules } from '#test/support/gateway/dkim-stage.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type CliRunResult, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { type CloudStage, CONTOSO, cloudStage, STRANGER } from './cloud/cloud-stage.ts';
 import type { Tenant } from './cloud/exchange-online.ts';
 

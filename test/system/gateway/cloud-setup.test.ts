@@ -10,10 +10,10 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
-import { exchangeTenant, type Tenant } from '../../support/domain/mail/cloud-setup/exchange-tenant.ts';
-import { runPowerShell } from '../../support/domain/mail/cloud-setup/powershell.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { exchangeTenant, type Tenant } from '#test/support/domain/mail/cloud-setup/exchange-tenant.ts';
+import { runPowerShell } from '#test/support/domain/mail/cloud-setup/powershell.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
 const NAME = 'office.gateway.example.org';

@@ -8,11 +8,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { BounceTestResult } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type CloudStage, CONTOSO, cloudStage, DECRYPT, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 import { CLOUD_NAME, deliver, type ReturnedMail, type Tenant } from './cloud/exchange-online.ts';
 

@@ -4,15 +4,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
-import { cli } from '../../support/cluster/run-cluster.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { DIGICERT, digicertServer } from '../../support/node/pki/ca/digicert-server.ts';
-import { NDES_USER, ndesServer } from '../../support/node/pki/ca/ndes-server.ts';
-import { SWISSSIGN, swisssignServer } from '../../support/node/pki/ca/swisssign-server.ts';
+import { cli } from '#test/support/cluster/run-cluster.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { DIGICERT, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
+import { NDES_USER, ndesServer } from '#test/support/node/pki/ca/ndes-server.ts';
+import { SWISSSIGN, swisssignServer } from '#test/support/node/pki/ca/swisssign-server.ts';
 
 let gateway: Gateway;
 before(async () => {

@@ -8,10 +8,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { freePort } from '../../support/free-port.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const NO_SERVER =
   /There is no webmail server, so messages to recipients without a key are bounced\. Rules: Patients\./;

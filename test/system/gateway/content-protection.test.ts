@@ -12,11 +12,11 @@ import { after, before, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { ApprovalRow } from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { MenuCounters } from '#node/admin/features/monitoring/status/menu-counters.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { allowPasswordOnly, PASSWORD, signedInAdministrator } from '../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import type { WebClient } from '../../support/node/admin/server/web-client.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { allowPasswordOnly, PASSWORD, signedInAdministrator } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import type { WebClient } from '#test/support/node/admin/server/web-client.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const reason = 'a test';
 const DAY_MS = 86_400_000;

@@ -19,11 +19,11 @@ import type {
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -3,8 +3,8 @@
  * EICAR test string, and relays the rest byte for byte with its own Received field.
  */
 import { SMTPServer } from 'smtp-server';
-import { submit } from '../../support/gateway/submit.ts';
-import { readByPython } from '../../support/mail-reader.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 /** https://www.eicar.org. Split up so that no scanner flags this file as a virus. */
 export const EICAR = [

@@ -9,19 +9,19 @@ import { rmSync } from 'node:fs';
 import { after, before, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
-import { filledForm } from '../../support/gateway/compose-form.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { filledForm } from '#test/support/gateway/compose-form.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
   messagePath,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
-import { compoundFile } from '../../support/node/formats/documents/compound-file.ts';
+} from '#test/support/gateway/webmail-stage.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
+import { compoundFile } from '#test/support/node/formats/documents/compound-file.ts';
 
 const SECRET = 'The result was positive';
 const PATIENT = 'patient@client.example';

@@ -12,10 +12,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { freePort } from '../../support/free-port.ts';
-import { exportOwnCas } from '../../support/gateway/own-cas.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { exportOwnCas } from '#test/support/gateway/own-cas.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const SOON_MS = 30_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-crl-'));

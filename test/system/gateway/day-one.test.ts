@@ -10,17 +10,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { pointerLine } from '#node/pki/discovery/locations.ts';
-import { describeInOwnNetwork } from '../../support/cluster/own-network.ts';
-import { type SubnetGateway, subnetGateway } from '../../support/cluster/subnet-gateway.ts';
-import { type CapturedMail, mailCatcher } from '../../support/gateway/mail-catcher.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { SWISSSIGN, swisssignServer } from '../../support/node/pki/ca/swisssign-server.ts';
-import type { VendorServer } from '../../support/node/pki/ca/vendor-server.ts';
-import { ccadbReport } from '../../support/node/pki/root-lists.ts';
-import { subnet } from '../../support/subnet.ts';
-import { tlsServerFiles } from '../../support/tls-server-files.ts';
+import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
+import { type SubnetGateway, subnetGateway } from '#test/support/cluster/subnet-gateway.ts';
+import { type CapturedMail, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { SWISSSIGN, swisssignServer } from '#test/support/node/pki/ca/swisssign-server.ts';
+import type { VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
+import { ccadbReport } from '#test/support/node/pki/root-lists.ts';
+import { subnet } from '#test/support/subnet.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 /** This process: both mail servers, the Internet, DNS and the CA. */
 const WORLD = '192.0.2.25';

@@ -8,18 +8,18 @@ import { spawnSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import { freePort } from '../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   type DkimStage,
   dkimStage,
   DOMAIN as domain,
   selectorsIn,
-} from '../../support/gateway/dkim-stage.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
-import { PROGRAM } from '../../support/program.ts';
+} from '#test/support/gateway/dkim-stage.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 
 const reason = 'test';

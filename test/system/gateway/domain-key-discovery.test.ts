@@ -13,15 +13,15 @@ import { after, before, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { DiscoveryState } from '#node/admin/features/pki/discovery/discovery-service.ts';
 import { pointerLine } from '#node/pki/discovery/locations.ts';
-import { describeInOwnNetwork } from '../../support/cluster/own-network.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
-import { tlsServerFiles } from '../../support/tls-server-files.ts';
+import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const HOSTS = {
   'openpgpkey.clinic.example': '127.0.0.2',

@@ -1,11 +1,11 @@
 /** A partner's gateway, played by OpenSSL and GnuPG, uses our domain key to encrypt for a user who has no key. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-ca.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 
 const bob = 'bob@partner.example';
 const TEXT = 'Content-Type: text/plain\r\n\r\nfor your whole domain\r\n';

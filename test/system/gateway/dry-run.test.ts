@@ -8,11 +8,11 @@ import type { Action } from '#domain/policy/actions.ts';
 import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const SOON_MS = 60_000;
 const alice = 'alice@example.org';

@@ -13,14 +13,14 @@ import { gunzipSync } from 'node:zlib';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { createWebKeysClient } from '#node/pki/keys/client.ts';
 import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
-import { cli } from '../../support/cluster/run-cluster.ts';
-import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { extractPdfPassword } from '../../support/gateway/pdf-partner.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
+import { cli } from '#test/support/cluster/run-cluster.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { extractPdfPassword } from '#test/support/gateway/pdf-partner.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
 // Compression leaves the first occurrence of a rare word readable.
 const employee = 'quixberg@example.org';

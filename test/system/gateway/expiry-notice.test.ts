@@ -11,9 +11,9 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { serverFiles } from '../../support/node/admin/server/server-files.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 
 const OFFICER = 'officer@example.org';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ending-'));

@@ -19,12 +19,12 @@ import type { SetupState } from '#node/admin/features/system/setup/setup-types.t
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
-import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 120_000;
 const NOBODY = 'nobody@partner.example';

@@ -14,15 +14,15 @@ import type { Conflict, ImportReport } from '#node/admin/features/pki/certificat
 import type { FirstUseKey } from '#node/admin/features/pki/certificates/first-use.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { DKIM_RECORD, withDkim } from '../../support/gateway/dkim-sender.ts';
-import { type DkimStage, dkimStage, publishRules } from '../../support/gateway/dkim-stage.ts';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-ca.ts';
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { DKIM_RECORD, withDkim } from '#test/support/gateway/dkim-sender.ts';
+import { type DkimStage, dkimStage, publishRules } from '#test/support/gateway/dkim-stage.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const DOMAIN = 'partner.example';

@@ -7,16 +7,16 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import {
   opensslTsa,
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
-import { type PrivateCa, privateCa } from '../../support/node/platform/fetch/private-ca.ts';
-import { type Squid, squid } from '../../support/node/platform/fetch/squid.ts';
-import { PROGRAM } from '../../support/program.ts';
+} from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+import { type PrivateCa, privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
+import { type Squid, squid } from '#test/support/node/platform/fetch/squid.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 let gateway: Gateway;
 let proxy: Squid;

@@ -11,15 +11,15 @@ import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts'
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
-import { freePort } from '../../support/free-port.ts';
-import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { extractMessageLink, visitorAt } from '../../support/gateway/webmail-stage.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { extractMessageLink, visitorAt } from '#test/support/gateway/webmail-stage.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import {
   AWAY,
   BODY,
@@ -29,8 +29,8 @@ import {
   type Sample,
   SUBJECT,
   sieveReply,
-} from '../../support/node/mail/protect/automatic-messages.ts';
-import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
+} from '#test/support/node/mail/protect/automatic-messages.ts';
+import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
 const ALICE = 'alice@example.org';
 /** The hospital's Postfix accepts mail for this address, and then bounces it. */

@@ -8,12 +8,12 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const alice = 'alice@example.org';
 const dora = 'dora@example.org';

@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 import { joinedPkcs12 } from './joined-pkcs12.ts';
 
 const bob = 'bob@partner.example';

@@ -12,11 +12,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { DevicesState } from '#node/admin/features/mail/devices/devices-service.ts';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
-import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-ca.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { untilStartTls } from './starttls-ready.ts';
 import { alice, bob, carol, type ThreatStage, threatStage } from './threat-stage.ts';
 

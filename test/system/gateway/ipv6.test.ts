@@ -4,11 +4,11 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WITHIN_MS = 20_000;
 const FOUR = '127.0.0.1';

@@ -12,8 +12,8 @@ import { after, before, describe, it } from 'node:test';
 import { buildPermissionArgs } from '#node/host/supervisor/process-table.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { encodeFrame } from '#node/platform/ipc/frame.ts';
-import { waitForDiskIdle } from '../../support/gateway/disk-changes.ts';
-import { until } from '../../support/gateway/until.ts';
+import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { bob, type ThreatStage, threatStage } from './threat-stage.ts';
 
 let stage: ThreatStage;

@@ -9,9 +9,9 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WAIT_MS = 60_000;
 let gateway: Gateway;

@@ -12,11 +12,11 @@ import { promisify } from 'node:util';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '../../support/gateway/dkim-stage.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '#test/support/gateway/dkim-stage.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { arcVerdict, type ForeignSigner, sealedByDkimpy, signedByDkimpy } from './mail-verifier.ts';
 
 const reason = 'test';

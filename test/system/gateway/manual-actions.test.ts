@@ -10,11 +10,11 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const ann = 'ann@example.org';

@@ -18,12 +18,12 @@ import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Rsyslog, rsyslog } from '../../support/gateway/rsyslog.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Rsyslog, rsyslog } from '#test/support/gateway/rsyslog.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 120_000;
 const KEY = Buffer.from('canary key of the webhook');

@@ -10,10 +10,10 @@ import { parse, stringify } from 'yaml';
 import type { Action } from '#domain/policy/actions.ts';
 import type { ClusterQueueList } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { alice } from '../../support/gateway/pdf-stage.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
+import { alice } from '#test/support/gateway/pdf-stage.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
+import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
 const SOON_MS = 60_000;
 const bob = 'bob@postfix.example';

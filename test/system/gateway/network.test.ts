@@ -13,9 +13,9 @@ import { promisify } from 'node:util';
 import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { createNetworkClient } from '#node/host/network/network-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { mayHaveOwnNetwork, type OwnNetwork, ownNetwork } from './own-network.ts';
 
 const WAIT_MS = 120_000;

@@ -11,14 +11,14 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
-import { childrenOf } from '../../support/fault/process-tree.ts';
-import { freePort } from '../../support/free-port.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { webClient } from '../../support/node/admin/server/web-client.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const MEND_MS = 60_000; // Allows for a busy machine; it normally takes a second or two.
 

@@ -9,19 +9,19 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractWebmailPassword,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
-import { procedureNames } from '../../support/node/admin/server/declared-procedures.ts';
-import { type WebClient, webClient } from '../../support/node/admin/server/web-client.ts';
-import { DAY, makeCertificate, pem } from '../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/gateway/webmail-stage.ts';
+import { procedureNames } from '#test/support/node/admin/server/declared-procedures.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
+import { DAY, makeCertificate, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const [mia, clerk] = ['mia@client.example', 'clerk@town.example'];
 const reason = 'a test';

@@ -11,10 +11,10 @@ import { type AdminClient, type CommandFailed, createAdminClient } from '#node/a
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { DraftComparison, RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const nurse = 'nurse@hospital.example';
 const mayor = 'mayor@town.example';

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { freePort } from '../../support/free-port.ts';
-import { publishRules } from '../../support/gateway/dkim-stage.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-cas.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
-import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { publishRules } from '#test/support/gateway/dkim-stage.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { exportOwnCas } from '#test/support/gateway/own-cas.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 import { exim, openSmtpd, type Relay } from './other-mail-servers.ts';
 import { untilStartTls } from './starttls-ready.ts';
 

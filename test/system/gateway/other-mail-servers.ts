@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import { chmodSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
-import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 
 const START_MS = 60_000;
 const USERS = ['Debian-exim', 'opensmtpd', 'opensmtpq'];

@@ -16,11 +16,11 @@ import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '../../support/free-port.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { exportOwnCas } from '../../support/gateway/own-cas.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { exportOwnCas } from '#test/support/gateway/own-cas.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const HOST = 'gateway.example.org';
 const SOON_MS = 30_000;

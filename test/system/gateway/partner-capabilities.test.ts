@@ -17,12 +17,12 @@ import type {
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const alice = 'alice@example.org';
 const SEEN_MS = 30_000;

@@ -14,13 +14,13 @@ import {
   simpleTnef,
   votingButtons,
   writeTnef,
-} from '../../support/domain/formats/tnef/tnef-file.ts';
-import { outlookMail } from '../../support/domain/formats/tnef/unpacked.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { readByPython } from '../../support/mail-reader.ts';
+} from '#test/support/domain/formats/tnef/tnef-file.ts';
+import { outlookMail } from '#test/support/domain/formats/tnef/unpacked.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 const alice = 'alice@example.org';
 const paul = 'paul@partner.example';

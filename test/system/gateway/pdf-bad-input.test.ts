@@ -5,15 +5,15 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
 import {
   extractPdf,
   extractPdfPassword,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const bob = 'bob@partner.example';
 const MIXED = { headers: 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=bound\r\n' };

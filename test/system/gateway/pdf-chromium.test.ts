@@ -7,11 +7,11 @@ import {
   extractPdfPassword,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { CHROMIUM } from '../../support/node/formats/render/local-browser.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { CHROMIUM } from '#test/support/node/formats/render/local-browser.ts';
 
 type Action = RuleSet['rules'][number]['passes'][number]['actions'][number];
 

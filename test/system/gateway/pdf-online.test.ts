@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { freePort } from '../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   extractPdf,
   extractPdfPassword,
@@ -16,9 +16,9 @@ import {
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { until } from '../../support/gateway/until.ts';
-import { alice, type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 
 const bob = 'bob@partner.example';

@@ -16,11 +16,11 @@ import { registerPartner } from '#node/partners/pdf-passwords/pair-passwords.ts'
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { extractPdf, extractText, type PdfPartner, pdfPartner } from '../../support/gateway/pdf-partner.ts';
-import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { extractPdf, extractText, type PdfPartner, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
+import { alice, type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const POLICY: Partial<PdfPolicy> = { selfRegistration: true, portalUrl: 'https://portal.example.org/pdf' };
 let gateway: Gateway;

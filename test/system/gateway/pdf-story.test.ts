@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-service.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
   extractPdf,
   extractPdfPassword,
@@ -16,12 +16,12 @@ import {
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { readByPython } from '../../support/mail-reader.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 let gateway: Gateway;
 let stage: PdfStage;

@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { freePort } from '../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   decodeParts,
   extractPdf,
@@ -15,10 +15,10 @@ import {
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { extractCookie, type PortalVisitor, portalVisitor } from '../../support/gateway/portal-visitor.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, type PdfStage, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { extractCookie, type PortalVisitor, portalVisitor } from '#test/support/gateway/portal-visitor.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const bob = 'bob@partner.example';
 const PUBLIC = 'https://portal.example.org/pdf';

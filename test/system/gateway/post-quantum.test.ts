@@ -15,17 +15,17 @@ import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { chunkedContent } from '../../support/node/formats/crypto/cms/messages.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { chunkedContent } from '#test/support/node/formats/crypto/cms/messages.ts';
 import {
   DAY,
   makeCertificate,
   pem,
   root,
   type TestCertificate,
-} from '../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

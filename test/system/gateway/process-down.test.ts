@@ -4,12 +4,12 @@ import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
-import { freePort } from '../../support/free-port.ts';
-import { keepProcessDown } from '../../support/gateway/keep-process-down.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { CHROMIUM } from '../../support/node/formats/render/local-browser.ts';
-import { SOFTHSM_MODULE } from '../../support/node/pki/hsm/softhsm.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { keepProcessDown } from '#test/support/gateway/keep-process-down.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { CHROMIUM } from '#test/support/node/formats/render/local-browser.ts';
+import { SOFTHSM_MODULE } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const SOON_MS = 60_000;
 /** A load balancer's timeout, allowing for a busy machine. A request that waited for the ledger would take longer. */

@@ -15,12 +15,12 @@ import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { childrenOf } from '../../support/fault/process-tree.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const ann = 'ann@example.org';

@@ -15,11 +15,11 @@ import type {
   ClusterQueueList,
   QueueRow,
 } from '#node/admin/features/mail/queue/queue-types.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const ann = 'ann@example.org';

@@ -13,13 +13,13 @@ import type {
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslCa, opensslCa, type SignedMail } from '../../support/gateway/openssl-ca.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslCa, opensslCa, type SignedMail } from '#test/support/gateway/openssl-ca.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const alice = 'alice@example.org';
 const KEPT_MS = 30_000;

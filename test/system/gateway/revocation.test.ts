@@ -18,14 +18,14 @@ import { statusAlerts } from '#node/admin/features/monitoring/status/status-aler
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
-import { freePort } from '../../support/free-port.ts';
-import { keepProcessDown } from '../../support/gateway/keep-process-down.ts';
-import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { keepProcessDown } from '#test/support/gateway/keep-process-down.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import {
   DAY,
   intermediateCa,
@@ -33,14 +33,14 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../support/node/formats/crypto/x509/build-crl.ts';
-import { manyCrlEntries } from '../../support/node/formats/crypto/x509/large-crl.ts';
-import { aiaExtension, opensslResponder } from '../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { manyCrlEntries } from '#test/support/node/formats/crypto/x509/large-crl.ts';
+import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocation/openssl-responder.ts';
 import { statusLine } from './threat-stage.ts';
 
 const alice = 'alice@example.org';

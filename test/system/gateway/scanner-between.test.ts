@@ -12,11 +12,11 @@ import { parse, stringify } from 'yaml';
 import type { Action } from '#domain/policy/actions.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 import { type ContentScanner, contentScanner, EICAR } from './content-scanner.ts';
 
 const alice = 'alice@example.org';

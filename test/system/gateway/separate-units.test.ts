@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { it } from 'node:test';
 import { buildPermissionArgs, isUp, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const ALICE = 'alice@example.org';
 const WAIT_MS = 60_000;

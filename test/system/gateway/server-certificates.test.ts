@@ -18,12 +18,12 @@ import {
 } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { startPebble } from '../../support/node/admin/server/pebble.ts';
-import { type ServerFiles, serverFiles } from '../../support/node/admin/server/server-files.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { startPebble } from '#test/support/node/admin/server/pebble.ts';
+import { type ServerFiles, serverFiles } from '#test/support/node/admin/server/server-files.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 180_000;
 

@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { WebmailPolicy } from '#domain/partners/webmail/webmail-policy.ts';
 import type { SetupState } from '#node/admin/features/system/setup/setup-types.ts';
-import { addDomain, cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { freePort } from '../../support/free-port.ts';
-import { serversInSync } from '../../support/gateway/built-in-webmail.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { addDomain, cli, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { serversInSync } from '#test/support/gateway/built-in-webmail.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 
 const URL = 'https://secure.clinic.example/';
 

@@ -14,18 +14,18 @@ import { setDefaultCACertificates } from 'node:tls';
 import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
 import type { SessionRow } from '#node/admin/features/access/operators/sessions.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   CLIENT,
   type IdentityProvider,
   identityProvider,
   visitProvider,
-} from '../../support/node/admin/server/identity-provider.ts';
-import { type WebClient, webClient } from '../../support/node/admin/server/web-client.ts';
-import { PROGRAM } from '../../support/program.ts';
-import { type TlsServerFiles, tlsServerFiles } from '../../support/tls-server-files.ts';
+} from '#test/support/node/admin/server/identity-provider.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
+import { PROGRAM } from '#test/support/program.ts';
+import { type TlsServerFiles, tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const OWN = 'quince ladder tempest violin';
 const REASON = ['--reason', 'a test'];

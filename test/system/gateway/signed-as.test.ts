@@ -9,11 +9,11 @@ import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { PdfPairRow } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 
 const bob = 'bob@partner.example'; // He has no known key, so mail to him is signed but not encrypted.
 const alice = 'alice@example.org';

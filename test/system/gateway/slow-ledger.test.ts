@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const WITHIN_MS = 180_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-slow-ledger-'));

@@ -8,15 +8,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { exportOwnCas } from '../../support/gateway/own-cas.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { exportOwnCas } from '#test/support/gateway/own-cas.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   CONDITIONAL_PROCEDURES,
   describedClient,
-} from '../../support/node/admin/server/rest/described-client.ts';
+} from '#test/support/node/admin/server/rest/described-client.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

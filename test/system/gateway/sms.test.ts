@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
 import {
   extractPdf,
   extractPdfPassword,
@@ -16,17 +16,17 @@ import {
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
-import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
-import { type Kannel, startKannel } from '../../support/sms/kannel.ts';
+} from '#test/support/gateway/webmail-stage.ts';
+import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
+import { type Kannel, startKannel } from '#test/support/sms/kannel.ts';
 
 const [mia, leo, ida, noah] = [
   'mia@client.example',

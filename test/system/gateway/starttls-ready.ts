@@ -1,7 +1,7 @@
 /** A new gateway accepts mail before its own CA has issued the certificate for STARTTLS. */
-import type { Gateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 
 export function untilStartTls(gateway: Gateway): Promise<void> {
   const isOffered = async (): Promise<boolean> => {

@@ -12,10 +12,10 @@ import type { MachineRow } from '#node/admin/features/system/host/system-types.t
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { createSupervisorClient, type SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '../../support/free-port.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 let gateway: Gateway;
 let supervisor: SupervisorClient;

@@ -8,11 +8,11 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 export const alice = 'alice@example.org';
 export const carol = 'carol@example.org';

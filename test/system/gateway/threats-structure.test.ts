@@ -5,10 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { RawSmtpClient } from '../../support/node/mail/receive/raw-smtp-client.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { alice, bob, carol, pkcs7, shownText, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const PLAIN = 'Content-Type: text/plain\r\n\r\nhello\r\n';

@@ -7,8 +7,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   bob,
   type HostileMail,

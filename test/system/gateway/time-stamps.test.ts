@@ -11,17 +11,17 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { TimeStampTestResult } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   opensslTsa,
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+} from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -14,9 +14,9 @@ import {
   tlsResultsFile,
   tlsResultsFolder,
 } from '#node/storage/queue/tls-results.ts';
-import { type DkimStage, dkimStage } from '../../support/gateway/dkim-stage.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { type DkimStage, dkimStage } from '#test/support/gateway/dkim-stage.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 
 const DAY_MS = 86_400_000;

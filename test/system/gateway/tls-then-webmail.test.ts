@@ -10,9 +10,9 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Replay } from '#node/mail/protect/pipeline/content/content.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 import {
   alice,
   extractMessageLink,
@@ -20,11 +20,11 @@ import {
   messagePath,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
-import { dnsRecord } from '../../support/node/mail/send/dns-records.ts';
-import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
-import { type TestCa, testCa } from '../../support/node/mail/send/test-ca.ts';
+} from '#test/support/gateway/webmail-stage.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
+import { dnsRecord } from '#test/support/node/mail/send/dns-records.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const IBAN = 'DE89370400440532013000';
 const WAIT_MS = 60_000;

@@ -10,11 +10,11 @@ import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const alice = 'alice@example.org';

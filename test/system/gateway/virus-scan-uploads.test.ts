@@ -7,12 +7,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { filledForm } from '../../support/gateway/compose-form.ts';
-import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { until } from '../../support/gateway/until.ts';
-import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '../../support/gateway/virus-scanners.ts';
-import { alice, type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { filledForm } from '#test/support/gateway/compose-form.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '#test/support/gateway/virus-scanners.ts';
+import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const [mia, leo, tom] = ['mia@client.example', 'leo@client.example', 'tom@files.example'];
 const CONTACT = '/contact/example.org';

@@ -8,23 +8,23 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import {
   extractPdf,
   extractPdfPassword,
   extractText,
   type PdfPartner,
   pdfPartner,
-} from '../../support/gateway/pdf-partner.ts';
-import { alice, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { extractCookie, portalVisitor } from '../../support/gateway/portal-visitor.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '../../support/gateway/virus-scanners.ts';
-import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+} from '#test/support/gateway/pdf-partner.ts';
+import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { extractCookie, portalVisitor } from '#test/support/gateway/portal-visitor.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '#test/support/gateway/virus-scanners.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const [bob, carol, DECRYPT] = ['bob@partner.example', 'carol@example.org', 'decrypt@gateway.example.org'];
 const WAIT_MS = 60_000;

@@ -12,10 +12,10 @@ import type { WebmailServerRow } from '#node/admin/features/partners/webmail/web
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
+import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 
 const mia = 'mia@client.example';
 const ida = 'ida@client.example';

@@ -12,23 +12,23 @@ import { promisify } from 'node:util';
 import type { ApprovalRow } from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { BackupState } from '#node/admin/features/system/backup/backup-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { childrenOf } from '../../support/fault/process-tree.ts';
-import { freePort } from '../../support/free-port.ts';
+import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   mia,
   openMailbox,
   publishWebmailRules,
   readInbox,
   serversInSync,
-} from '../../support/gateway/built-in-webmail.ts';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { allowPasswordOnly, signedInAdministrator } from '../../support/gateway/password-only.ts';
-import { pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
-import { PROGRAM } from '../../support/program.ts';
+} from '#test/support/gateway/built-in-webmail.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { allowPasswordOnly, signedInAdministrator } from '#test/support/gateway/password-only.ts';
+import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail-server.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const BUILT_IN = 'built-in-test-gateway';
 const WITHIN_MS = 120_000;

@@ -10,12 +10,12 @@ import { createServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { WebmailPolicy } from '#domain/partners/webmail/webmail-policy.ts';
 import { isDemoStore } from '#node/partners/webmail/store/demo-mailboxes.ts';
-import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { freePort } from '../../support/free-port.ts';
-import { mia, publishWebmailRules, serversInSync } from '../../support/gateway/built-in-webmail.ts';
-import { pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
+import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { mia, publishWebmailRules, serversInSync } from '#test/support/gateway/built-in-webmail.ts';
+import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const BUILT_IN = 'built-in-test-gateway';
 const WITHIN_MS = 120_000;

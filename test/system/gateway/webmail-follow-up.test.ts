@@ -5,9 +5,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
@@ -15,7 +15,7 @@ import {
   type Visitor,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
+} from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

@@ -15,9 +15,9 @@ import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { offerPairing } from '#node/partners/webmail/link/offer-pairing.ts';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { freePort } from '../../support/free-port.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const READY_MS = 60_000;
 

@@ -9,10 +9,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { extractPdf, extractText, pdfPartner } from '../../support/gateway/pdf-partner.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { extractPdf, extractText, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
@@ -21,7 +21,7 @@ import {
   type Visitor,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
+} from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
 const lea = 'lea@files.example';

@@ -7,14 +7,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import { testBrowser } from '../../support/e2e/browser.ts';
-import { accessible, fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
-import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
-import { alice, type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail-server.ts';
+import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

@@ -9,16 +9,16 @@ import { after, before, describe, it } from 'node:test';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
-import { until } from '../../support/gateway/until.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
   type Visitor,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
-import { type SmsProviderMock, startSmsProvider } from '../../support/sms/provider.ts';
+} from '#test/support/gateway/webmail-stage.ts';
+import { type SmsProviderMock, startSmsProvider } from '#test/support/sms/provider.ts';
 import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 
 const mia = 'mia@client.example';

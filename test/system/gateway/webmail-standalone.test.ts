@@ -8,12 +8,12 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
-import { extractWebmailPassword, visitorAt } from '../../support/gateway/webmail-stage.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail-server.ts';
+import { extractWebmailPassword, visitorAt } from '#test/support/gateway/webmail-stage.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

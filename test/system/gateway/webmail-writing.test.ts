@@ -11,10 +11,10 @@ import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { filledForm } from '../../support/gateway/compose-form.ts';
-import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { until } from '../../support/gateway/until.ts';
+import { filledForm } from '#test/support/gateway/compose-form.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   alice,
   extractMessageLink,
@@ -22,7 +22,7 @@ import {
   type Visitor,
   type WebmailStage,
   webmailStage,
-} from '../../support/gateway/webmail-stage.ts';
+} from '#test/support/gateway/webmail-stage.ts';
 
 const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';

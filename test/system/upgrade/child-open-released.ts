@@ -15,9 +15,9 @@ import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { shareCache } from '../../support/gateway/run-gateway.ts';
-import { until } from '../../support/gateway/until.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { shareCache } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import { extendEtcdCertificates } from './etcd-certificates.ts';
 
 const WAIT_MS = 180_000; // Allows for three gateways starting on a busy two-core machine.

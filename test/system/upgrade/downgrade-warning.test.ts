@@ -9,12 +9,12 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { clusterPageOf } from '../../cluster/cluster-page.ts';
-import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { fitsWidth, readableInDark } from '../../support/e2e/page-checks.ts';
-import { freePort } from '../../support/free-port.ts';
-import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { PROGRAM } from '../../support/program.ts';
+import { clusterPageOf } from '#test/cluster/cluster-page.ts';
+import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 let gateway: Gateway;

@@ -7,8 +7,8 @@ import { cpSync, mkdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
-import { runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
+import { runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 import { releaseClock } from './release-clock.ts';
 
 const FIXTURE = 'test/system/upgrade/fixtures/format-1';

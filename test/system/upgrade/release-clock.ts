@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { shiftedClock } from '../../support/shifted-clock.ts';
+import { shiftedClock } from '#test/support/shifted-clock.ts';
 
 /** Over an hour after each fixture was written, so that deferred mail is due. Never in the future: etcd uses the real clock. */
 const OPENED_AT = {

@@ -7,11 +7,11 @@
  */
 import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { childrenOf } from '../../support/fault/process-tree.ts';
-import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { runGateway } from '../../support/gateway/run-gateway.ts';
-import { submit } from '../../support/gateway/submit.ts';
-import { until } from '../../support/gateway/until.ts';
+import { childrenOf } from '#test/support/fault/process-tree.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const release = process.argv[2];
 if (!release || !/^\d+\.\d+\.\d+$/.test(release)) throw new Error('which release?');

@@ -9,8 +9,8 @@ import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 import { line, reason } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
 import { problemText } from '../../../admin-ui/src/api/reasons.ts';
-import { adminTexts } from '../../support/admin-texts.ts';
 
 const t = await createInstance().init({
   lng: 'de',

@@ -21,7 +21,7 @@ import {
   testKeys,
   testSigner,
   withLog,
-} from '../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/scratch-log.ts';
 
 async function turns(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((turn) => setImmediate(turn));

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
-import { FakeQuorum } from '../../support/consensus/fake-quorum.ts';
-import { keyValueQuorumContract } from '../../support/consensus/key-value-quorum-contract.ts';
-import { type Fate, NO_FAULTS, randomFaults } from '../../support/consensus/quorum-faults.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
+import { keyValueQuorumContract } from '#test/support/consensus/key-value-quorum-contract.ts';
+import { type Fate, NO_FAULTS, randomFaults } from '#test/support/consensus/quorum-faults.ts';
 
 keyValueQuorumContract('FakeQuorum', async () => {
   const quorum = new FakeQuorum();

@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { HeadFile, readHeadFile } from '#consensus/head-file.ts';
 import { LevelStore } from '#consensus/level-store.ts';
 import { EMPTY_STATE, encodeState, type LogState, STATE_BYTES } from '#consensus/log-state.ts';
-import { CLUSTER, draft, openLog, removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
+import { CLUSTER, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const SLOT_BYTES = 512;
 const at = (writes: bigint): LogState => ({ ...EMPTY_STATE, writes, position: writes });

@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LevelDatabase } from '#consensus/level-database.ts';
-import { removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
+import { removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 test('an unreadable table is reported as corruption, whether few or many keys are read', async () => {
   const folder = await scratchFolder();

@@ -4,8 +4,8 @@
  * @story
  */
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
-import { eventLogContract } from '../../support/consensus/event-log-contract.ts';
-import { openLog, removeFolder, scratchFolder, testKeys } from '../../support/consensus/scratch-log.ts';
+import { eventLogContract } from '#test/support/consensus/event-log-contract.ts';
+import { openLog, removeFolder, scratchFolder, testKeys } from '#test/support/consensus/scratch-log.ts';
 
 eventLogContract('LevelEventLog', async () => {
   const folder = await scratchFolder();

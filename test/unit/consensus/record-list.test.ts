@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { decodeRecordList, encodeRecordList } from '#consensus/record-list.ts';
-import { draft } from '../../support/consensus/scratch-log.ts';
+import { draft } from '#test/support/consensus/scratch-log.ts';
 
 function eventOf(position: bigint, prev: Uint8Array, text: string): StoredEvent {
   const placed = {

@@ -22,9 +22,9 @@ import {
   META,
   pseudonymise,
   redactLog,
-} from '../../support/consensus/redactions.ts';
-import { all, draft, openLog, removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
-import { until } from '../../support/gateway/until.ts';
+} from '#test/support/consensus/redactions.ts';
+import { all, draft, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const ANY = { expect: 'any' } as const;
 const GONE = 'erased-1@erased.invalid';

@@ -11,7 +11,7 @@ import {
 } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { runWith } from '../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Connection rules'), page.indexOf('## Trusted senders'));

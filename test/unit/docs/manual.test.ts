@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { adminTexts } from '../../support/admin-texts.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
 
 const { manualFiles } = await import(pathToFileURL('admin-ui/plugins/manual.ts').href);
 const { MENU, PAGES, helpUrl } = await import(pathToFileURL('admin-ui/src/app/navigation.ts').href);

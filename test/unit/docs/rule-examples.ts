@@ -9,8 +9,8 @@ import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
-import { runWith } from '../../support/node/admin/cli/run-with.ts';
-import { factsAbout } from '../../support/node/mail/protect/known-users.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
+import { factsAbout } from '#test/support/node/mail/protect/known-users.ts';
 
 interface Example {
   readonly line: number;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
-import { ciFiles, testFiles } from '../../support/runner/suites.ts';
+import { ciFiles, testFiles } from '#test/support/runner/suites.ts';
 
 function rowsOf(file: string, columns: number): string[][] {
   const rows = readFileSync(file, 'utf8')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findLogFormat, LOG_FORMAT, logFormatDecider } from '#domain/kernel/log-format.ts';
-import { listEventSchemas } from '../../support/domain/event-schemas.ts';
+import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
 
 const KINDS_MIN = 60; // Finding fewer means that the test's search is broken.
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CertificatesProjection } from '#projections/certificates.ts';
 import { createMemoryTextStore } from '#projections/text-store.ts';
-import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 function given(...testEvents: TestEvent[]): CertificatesProjection {
   const rows = new CertificatesProjection(createMemoryTextStore());

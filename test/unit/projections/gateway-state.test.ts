@@ -17,7 +17,7 @@ import {
   STATE_SECTIONS,
 } from '#projections/gateway-state.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 function modelsAfter(...testEvents: TestEvent[]): ReadModels {
   const models = new ReadModels();

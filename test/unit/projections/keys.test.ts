@@ -6,7 +6,7 @@ import type { PartnerKeyEvent } from '#domain/pki/keys/partner-key.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import { PartnerKeysProjection } from '#projections/partner-keys.ts';
 import { createMemoryTextStore } from '#projections/text-store.ts';
-import { recorded, type TestEvent } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const secret = { v: 1 } as unknown as Extract<KeyEvent, { type: 'KeyGenerated' }>['secret'];
 const generated = (keyId: string, owner: KeyOwner): TestEvent => ({

@@ -7,7 +7,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const MANY = 600; // More than an index's initial capacity.
 const NOW_MS = 1000;

@@ -5,7 +5,7 @@ import { currentPassword, type PdfPairEvent } from '#domain/partners/pdf/pdf-pai
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { PdfProjection } from '#projections/pdf.ts';
-import { recorded, type TestEvent } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
-import { recorded, type TestEvent } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const book = DEFAULT_RULE_SET;
 const draftSaved: TestEvent = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };

@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const FEW = ['a', 'b', 'c'] as const;
 const id = fc.constantFrom(...FEW);

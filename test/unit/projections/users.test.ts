@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import { OperatorsProjection } from '#projections/operators.ts';
 import { UsersProjection } from '#projections/users.ts';
-import { recorded, type TestEvent } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const settings: MailDomainSettings = {
   enrolAtFirstNeed: true,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { select } from '../../support/runner/selection.ts';
+import { select } from '#test/support/runner/selection.ts';
 
 const THIS_FILE = 'test/unit/runner/selection.test.ts';
 

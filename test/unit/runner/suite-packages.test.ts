@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { describe, it } from 'node:test';
-import { INSTALLED, UNPACKED } from '../../support/runner/packages.ts';
-import { SUITES, testFiles } from '../../support/runner/suites.ts';
+import { INSTALLED, UNPACKED } from '#test/support/runner/packages.ts';
+import { SUITES, testFiles } from '#test/support/runner/suites.ts';
 import { possiblePrograms, sourcesWithHelpers, spawnedPrograms } from './used-programs.ts';
 
 /** Part of every Debian system, or of Node.js. */

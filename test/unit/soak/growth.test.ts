@@ -1,8 +1,8 @@
 /** The soak test's verdict distinguishes a leak from warm-up, peaks and intentional retention. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Unit } from '../../manual/soak/gauges.ts';
-import { growthIn, isTooMuch } from '../../manual/soak/growth.ts';
+import type { Unit } from '#test/manual/soak/gauges.ts';
+import { growthIn, isTooMuch } from '#test/manual/soak/growth.ts';
 
 function fails(of: string, unit: Unit, valueAt: (mails: number) => number): boolean {
   const samples = Array.from({ length: 60 }, (_, n) => n * 1000).map((mails) => ({

@@ -8,8 +8,8 @@ import { enableAuthentication } from '#consensus/etcd/gateway-access.ts';
 import { reclaimSpace } from '#consensus/etcd/reclaim-space.ts';
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { QuorumError, type QuorumErrorCode } from '#consensus/key-value-quorum.ts';
-import { EtcdMembers, installedVersion } from '../../../support/consensus/etcd/etcd-members.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdMembers, installedVersion } from '#test/support/consensus/etcd/etcd-members.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const text = Buffer.from('v');
 

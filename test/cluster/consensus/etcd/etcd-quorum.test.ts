@@ -3,8 +3,8 @@
  * connect to.
  */
 
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { keyValueQuorumContract } from '../../../support/consensus/key-value-quorum-contract.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { keyValueQuorumContract } from '#test/support/consensus/key-value-quorum-contract.ts';
 
 for (const count of [1, 3])
   keyValueQuorumContract(`EtcdQuorum, members: ${count}`, async () => {

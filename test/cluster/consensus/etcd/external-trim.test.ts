@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
-import { eventually, ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { CLUSTER, draft } from '../../../support/consensus/scratch-log.ts';
+import { eventually, ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
 import { OperatorsEtcd } from './operators-etcd.ts';
 
 const PREFIX = '/tenants/sealgate/';

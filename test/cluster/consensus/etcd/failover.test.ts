@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const value = Buffer.from('v');
 const put = (quorum: EtcdQuorum, key: string, options = {}) =>

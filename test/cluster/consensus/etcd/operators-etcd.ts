@@ -9,7 +9,7 @@ import { ROLE_ADD, ROLE_GRANT, USER_ADD, USER_GRANT_ROLE } from '#consensus/etcd
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { enableAuthentication } from '#consensus/etcd/gateway-access.ts';
 import { prefixEnd } from '#consensus/key-value-quorum.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
 
 /** The administrative calls that a tenant of an etcd must not make. */
 const OPERATORS_OWN =

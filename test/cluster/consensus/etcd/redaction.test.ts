@@ -4,11 +4,11 @@ import { it } from 'node:test';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
 import { defragmentRedacted } from '#node/cluster/membership/etcd/defragment-redacted.ts';
 import { displaceWal } from '#node/cluster/membership/etcd/displace-wal.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { ANNA, BRAM, erase, eventAbout, filesContaining } from '../../../support/consensus/redactions.ts';
-import { eventually, ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER } from '../../../support/consensus/scratch-log.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { ANNA, BRAM, erase, eventAbout, filesContaining } from '#test/support/consensus/redactions.ts';
+import { eventually, ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER } from '#test/support/consensus/scratch-log.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const DISPLACED_MS = 300_000; // Allows for 64 MB on busy disks. etcd deletes old segments every 30 seconds.
 

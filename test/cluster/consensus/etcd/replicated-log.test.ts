@@ -7,14 +7,14 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { AppendResult, NewEvent } from '#consensus/event-log.ts';
 import { LogError } from '#consensus/event-log.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { eventLogContract } from '#test/support/consensus/event-log-contract.ts';
 import {
   eventually,
   ScratchCluster,
   type ScratchGateway,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, draft } from '#test/support/consensus/scratch-log.ts';
 
 const LONG = { timing: { pollMs: 200, ackMs: 200 } }; // Uses the normal timeouts, to allow for two busy cores and fsyncs.
 

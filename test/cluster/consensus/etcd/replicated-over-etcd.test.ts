@@ -4,10 +4,10 @@
  * @story
  */
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
-import { ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { CLUSTER } from '../../../support/consensus/scratch-log.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { eventLogContract } from '#test/support/consensus/event-log-contract.ts';
+import { ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { CLUSTER } from '#test/support/consensus/scratch-log.ts';
 
 const EMPTY = { position: 0n, hash: new Uint8Array(32), generation: 1 };
 

@@ -18,9 +18,9 @@ import {
   revokeGatewayAccess,
 } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
-import { EtcdMembers, PREFIX } from '../../../support/consensus/etcd/etcd-members.ts';
-import { EtcdTestCa } from '../../../support/consensus/etcd/test-ca.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdMembers, PREFIX } from '#test/support/consensus/etcd/etcd-members.ts';
+import { EtcdTestCa } from '#test/support/consensus/etcd/test-ca.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const value = Buffer.from('v');
 const put = (quorum: EtcdQuorum, key: string) =>

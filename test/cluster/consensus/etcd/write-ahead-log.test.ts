@@ -4,8 +4,8 @@ import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from '
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { buildCommitRecord } from '#consensus/etcd/write-ahead-log.ts';
-import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdMembers } from '#test/support/consensus/etcd/etcd-members.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 60_000;
 const ATTEMPTS_MAX = 10;

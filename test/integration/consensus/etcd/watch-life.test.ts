@@ -14,8 +14,8 @@ import { STATUS } from '#consensus/etcd/cluster-messages.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { encode, flag, message } from '#consensus/etcd/protobuf.ts';
 import { WATCH } from '#consensus/etcd/watch-messages.ts';
-import { EtcdTestCa } from '../../../support/consensus/etcd/test-ca.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { EtcdTestCa } from '#test/support/consensus/etcd/test-ca.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const SILENCE_MS = 5000; // How long a watch tolerates silence.
 const WITHIN_MS = 60_000;

@@ -11,8 +11,8 @@ import {
   eventually,
   ScratchCluster,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, draft } from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 12n;
 

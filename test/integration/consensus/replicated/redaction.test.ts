@@ -17,13 +17,13 @@ import {
   eventAbout,
   filesContaining,
   listEvent,
-} from '../../../support/consensus/redactions.ts';
+} from '#test/support/consensus/redactions.ts';
 import {
   eventually,
   ScratchCluster,
   type ScratchGateway,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, openLog } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER, openLog } from '#test/support/consensus/scratch-log.ts';
 
 const ANY = { expect: 'any' } as const;
 const GONE = 'erased-1@erased.invalid';

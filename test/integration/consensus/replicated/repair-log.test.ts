@@ -11,8 +11,8 @@ import {
   ScratchCluster,
   type ScratchGateway,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
 
 const EVENTS = 60;
 const nobody: PeerLog = {

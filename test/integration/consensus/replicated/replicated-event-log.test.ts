@@ -3,8 +3,8 @@
  *
  * @story
  */
-import { eventLogContract } from '../../../support/consensus/event-log-contract.ts';
-import { ScratchCluster, SHORT_TIMING } from '../../../support/consensus/replicated/scratch-cluster.ts';
+import { eventLogContract } from '#test/support/consensus/event-log-contract.ts';
+import { ScratchCluster, SHORT_TIMING } from '#test/support/consensus/replicated/scratch-cluster.ts';
 
 /** Production timeouts, so that a busy machine does not look like a lost quorum. */
 const timing = { pollMs: SHORT_TIMING.pollMs, ackMs: SHORT_TIMING.ackMs };

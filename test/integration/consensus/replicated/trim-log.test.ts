@@ -8,8 +8,8 @@ import {
   eventually,
   ScratchCluster,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
 
 const options = { timing: { ...SHORT_TIMING, checkpointEvents: 10 } };
 

@@ -9,9 +9,9 @@ import { execFile } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { SeedsReport } from '../../../support/consensus/simulation/child-seeds.ts';
-import { type Control, controls } from '../../../support/consensus/simulation/sim-gateway.ts';
-import { simulate } from '../../../support/consensus/simulation/simulate.ts';
+import type { SeedsReport } from '#test/support/consensus/simulation/child-seeds.ts';
+import { type Control, controls } from '#test/support/consensus/simulation/sim-gateway.ts';
+import { simulate } from '#test/support/consensus/simulation/simulate.ts';
 
 const SEEDS = Number(process.env.SEALGATE_SEEDS ?? 400);
 const FIRST_SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);

@@ -5,9 +5,9 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { bodyNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { noticePhrases, removeForgedNotice, removePhrases } from '#domain/mail/status/forged-notice.ts';
-import { cpuMs } from '../../../support/cpu-clock.ts';
-import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
-import { readByPython } from '../../../support/mail-reader.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));
 const HEADER = 'From: bob@partner.example\nSubject: x\nMIME-Version: 1.0\n';

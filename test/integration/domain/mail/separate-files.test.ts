@@ -6,8 +6,8 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
-import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
-import { readByPython } from '../../../support/mail-reader.ts';
+import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 const LINK = 'https://mail.example.org/letters/m.1?a=1&b=2';
 const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));

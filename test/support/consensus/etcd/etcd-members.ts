@@ -19,8 +19,8 @@ import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { ROOT_USER } from '#consensus/etcd/gateway-access.ts';
 import { parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { freePort } from '../../free-port.ts';
-import { until } from '../../gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { EtcdTestCa } from './test-ca.ts';
 
 const READY_MS = 60_000; // Allows for two busy cores; a second is enough on idle ones.

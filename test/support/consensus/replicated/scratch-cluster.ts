@@ -11,7 +11,7 @@ import type { PeerLog } from '#consensus/peer-log.ts';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedEventLog, type ReplicatedLogOptions } from '#consensus/replicated/replicated-event-log.ts';
 import { createSigner, type KeyRing, type Signer } from '#consensus/signing.ts';
-import { until } from '../../gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeQuorum } from '../fake-quorum.ts';
 import { CLUSTER, removeFolder, scratchFolder } from '../scratch-log.ts';
 

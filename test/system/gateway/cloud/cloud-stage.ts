@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
-import { publishRules } from '../../../support/gateway/dkim-stage.ts';
-import { addOurDomain } from '../../../support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '../../../support/gateway/run-gateway.ts';
-import { until } from '../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../support/node/mail/receive/raw-smtp-client.ts';
-import { type TlsCa, tlsCa } from '../../../support/node/mail/receive/tls-ca.ts';
+import { publishRules } from '#test/support/gateway/dkim-stage.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { untilStartTls } from '../starttls-ready.ts';
 import { type ExchangeOnline, exchangeOnline, type Tenant } from './exchange-online.ts';
 

@@ -6,7 +6,7 @@
 import type { TLSSocket } from 'node:tls';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import { SMTPServer } from 'smtp-server';
-import type { TlsCa, TlsIdentity } from '../../../support/node/mail/receive/tls-ca.ts';
+import type { TlsCa, TlsIdentity } from '#test/support/node/mail/receive/tls-ca.ts';
 
 export interface Tenant {
   readonly id: string;

@@ -1,7 +1,7 @@
 /** What the insider tries with each procedure that changes something. A new procedure needs a line in one of the two tables. */
 import { randomUUID } from 'node:crypto';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { alice } from '../../../support/gateway/webmail-stage.ts';
+import { alice } from '#test/support/gateway/webmail-stage.ts';
 import { MALLORY } from './insider.ts';
 import { BOB, BYSTANDER, PDF_CLIENT, RULES, type Scene, WEBMAIL_CLIENT } from './scene.ts';
 

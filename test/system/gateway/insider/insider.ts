@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text as textOfStream } from 'node:stream/consumers';
-import { type CapturedMail, mailCatcher } from '../../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../../support/gateway/openssl.ts';
-import { decodeParts } from '../../../support/gateway/pdf-partner.ts';
-import type { Gateway } from '../../../support/gateway/run-gateway.ts';
+import { type CapturedMail, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { decodeParts } from '#test/support/gateway/pdf-partner.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 
 export const MALLORY = 'mallory@example.org';
 

@@ -1,14 +1,14 @@
 /** A gateway that protects Alice's mail in every way, with four-eyes protection on, and the canary messages that pass through it. */
 import assert from 'node:assert/strict';
-import { freePort } from '../../../support/free-port.ts';
-import type { CapturedMail } from '../../../support/gateway/mail-catcher.ts';
-import { opensslPartner } from '../../../support/gateway/openssl.ts';
-import { allowPasswordOnly } from '../../../support/gateway/password-only.ts';
-import { extractPdf, extractText, pdfPartner } from '../../../support/gateway/pdf-partner.ts';
-import { submit } from '../../../support/gateway/submit.ts';
-import { until } from '../../../support/gateway/until.ts';
-import { alice, webmailStage } from '../../../support/gateway/webmail-stage.ts';
-import { type WebClient, webClient } from '../../../support/node/admin/server/web-client.ts';
+import { freePort } from '#test/support/free-port.ts';
+import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { extractPdf, extractText, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { alice, webmailStage } from '#test/support/gateway/webmail-stage.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 import { insiderAt, MALLORY } from './insider.ts';
 
 export const BOB = 'bob@partner.example';

@@ -10,7 +10,7 @@ import { crc32c } from '#consensus/leveldb/crc32c.ts';
 import { listLiveTables } from '#consensus/leveldb/manifest.ts';
 import { uncompressSnappy } from '#consensus/leveldb/snappy.ts';
 import { tableProblem } from '#consensus/leveldb/table.ts';
-import { removeFolder, scratchFolder } from '../../../support/consensus/scratch-log.ts';
+import { removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const SEED = 20_261_123;
 

@@ -5,14 +5,14 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { encodeMeta, META } from '#consensus/replicated/quorum-keys.ts';
 import type { KeyRing } from '#consensus/signing.ts';
-import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 import {
   eventually,
   ScratchCluster,
   type ScratchGateway,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft, openLog } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER, draft, openLog } from '#test/support/consensus/scratch-log.ts';
 
 const IMPATIENT = {
   timing: { ...SHORT_TIMING, appendTimeoutMs: 300, pollTimeoutMs: 200, txnTimeoutMs: 200 },

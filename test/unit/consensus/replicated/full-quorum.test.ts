@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { EVENTS } from '#consensus/replicated/quorum-keys.ts';
-import { eventually, ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '../../../support/consensus/scratch-log.ts';
+import { eventually, ScratchCluster } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, draft } from '#test/support/consensus/scratch-log.ts';
 
 describe('a full quorum', () => {
   let cluster: ScratchCluster;

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
-import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 import {
   eventually,
   ScratchCluster,
   type ScratchGateway,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, CLUSTER, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
 
 describe('a gateway that returns from an older generation', () => {
   let cluster: ScratchCluster;

@@ -6,8 +6,8 @@ import {
   ScratchCluster,
   type ScratchGateway,
   SHORT_TIMING,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { all, draft } from '../../../support/consensus/scratch-log.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { all, draft } from '#test/support/consensus/scratch-log.ts';
 
 const timing = { ...SHORT_TIMING, ackMs: 60_000 }; // Only immediate acknowledgements can arrive in time.
 

@@ -5,11 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import {
-  ScratchCluster,
-  type ScratchGateway,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { until } from '../../../support/gateway/until.ts';
+import { ScratchCluster, type ScratchGateway } from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const NAME = 'data-key/ada';
 const [valueA, valueB, valueC] = ['one', 'two', 'three'].map((text) => Buffer.from(text)) as [

@@ -6,15 +6,15 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { VaultStore } from '#consensus/local-log.ts';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedVault } from '#consensus/replicated/replicated-vault.ts';
-import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
-import { randomFaults } from '../../../support/consensus/quorum-faults.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
+import { randomFaults } from '#test/support/consensus/quorum-faults.ts';
 import {
   eventually,
   ScratchCluster,
   type ScratchGateway,
-} from '../../../support/consensus/replicated/scratch-cluster.ts';
-import { CLUSTER } from '../../../support/consensus/scratch-log.ts';
-import { Chance } from '../../../support/consensus/simulation/sim-clock.ts';
+} from '#test/support/consensus/replicated/scratch-cluster.ts';
+import { CLUSTER } from '#test/support/consensus/scratch-log.ts';
+import { Chance } from '#test/support/consensus/simulation/sim-clock.ts';
 
 const SECRET = Buffer.from('wrapped data key, 0123456789abcdef');
 

@@ -21,9 +21,9 @@ import { applyEdits } from '#domain/mail/headers/rewrite.ts';
 import { buildDsn } from '#domain/mail/notices/dsn.ts';
 import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
-import { cpuMs } from '../../../support/cpu-clock.ts';
-import { fixture, fixtureNames, inChunks, joinBytes } from '../../../support/domain/formats/mime/fixture.ts';
-import { fuzzCases, fuzzSeed } from '../../../support/fault/mutation.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { fixture, fixtureNames, inChunks, joinBytes } from '#test/support/domain/formats/mime/fixture.ts';
+import { fuzzCases, fuzzSeed } from '#test/support/fault/mutation.ts';
 
 const CASES = 250;
 const seed = fuzzSeed(2026);

@@ -5,7 +5,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject, removeCommands, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { detectProtection, findProtections } from '#domain/mail/structure/protection-kind.ts';
-import { fixture, fixtureNames, mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const of = (bytes: Buffer) => extractMessageProperties(toOctets(bytes), parsed(bytes));
 const named = (name: string) => of(fixture(name));

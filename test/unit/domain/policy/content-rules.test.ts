@@ -17,7 +17,7 @@ import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compi
 import { coverageGaps } from '#domain/policy/rules/coverage.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
-import { fuzzSeed } from '../../../support/fault/mutation.ts';
+import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import { compileRules, conditionWarnings, mail, partner, refusal, ruleWarnings } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };

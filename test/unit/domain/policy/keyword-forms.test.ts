@@ -5,7 +5,7 @@ import { findCommandCandidates, removeCommands } from '#domain/formats/mime/subj
 import { commandWarnings } from '#domain/policy/commands/key-commands.ts';
 import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
-import { seededRandom } from '../../../support/fault/seeded-random.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
 
 const COMMANDS = {
   hash: ['#secure'],

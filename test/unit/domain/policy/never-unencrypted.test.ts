@@ -7,7 +7,7 @@ import { decide } from '#domain/policy/planning/decide.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { isRecipientPass } from '#domain/policy/rules/rule-actions.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
-import { fuzzSeed } from '../../../support/fault/mutation.ts';
+import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import { randomMail, randomRecipient, randomRuleSet } from './random-rule-set.ts';
 
 const SEED = fuzzSeed(20_261_220);

@@ -17,9 +17,9 @@ import {
   lastEtcdLogLine,
   stopEtcd,
 } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { ETCD } from '../../../../support/consensus/etcd/etcd-members.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { ETCD } from '#test/support/consensus/etcd/etcd-members.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const GRACE_MS = 10_000;
 

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 
 const RTF = String.raw`{\rtf1\ansi\deff0{\fonttbl{\f0\fswiss Arial;}}\pard\plain\f0\fs20 One letter, and one letter more, and one more.\par}`;
 

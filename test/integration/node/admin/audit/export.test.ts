@@ -29,8 +29,8 @@ import {
   scratchFolder,
   testKeys,
   testSigner,
-} from '../../../../support/consensus/scratch-log.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+} from '#test/support/consensus/scratch-log.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 const EVENTS = 1210; // More than one checkpoint interval.
 

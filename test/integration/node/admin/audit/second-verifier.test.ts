@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
-import { draft } from '../../../../support/consensus/scratch-log.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { secondVerdicts, secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { draft } from '#test/support/consensus/scratch-log.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { secondVerdicts, secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 const ODD = 'é "q" \\ \t\u0001\u007f\u2028 \ufffd 😀';
 

@@ -30,7 +30,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
 const key = await generateAgeKey();

@@ -37,8 +37,8 @@ import { newRecordFileName } from '#node/storage/decisions/record-file.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { tlsResultsFile } from '#node/storage/queue/tls-results.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { journals } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const NOW = Date.now();
 /** Shares no text with anything else, so that compression cannot hide it. */

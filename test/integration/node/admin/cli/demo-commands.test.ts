@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
-import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
-import { type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
+import { type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 
 const WAIT_MS = 60_000;
 

@@ -15,7 +15,7 @@ import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-values-'));
 

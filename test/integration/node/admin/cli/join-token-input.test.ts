@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { freePort } from '../../../../support/free-port.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 describe('a join', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-token-'));

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { noGatewayError } from '#node/admin/client/admin-client.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+import { cli } from '#test/support/node/admin/cli/cli-run.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 let folder: string;
 before(() => {

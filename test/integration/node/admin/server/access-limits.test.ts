@@ -13,8 +13,8 @@ import { selfActor } from '#node/admin/features/access/operators/sign-in-deps.ts
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const STEP_MS = 30_000;
 const ELSEWHERE = { 'x-forwarded-for': '192.0.2.1' };

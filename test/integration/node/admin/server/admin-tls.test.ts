@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { type ConnectionOptions, connect } from 'node:tls';
-import { until } from '../../../../support/gateway/until.ts';
-import { runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { tlsServerFiles } from '../../../../support/tls-server-files.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WAIT_MS = 60_000;
 

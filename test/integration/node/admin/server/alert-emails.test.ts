@@ -22,7 +22,7 @@ import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const gone: Alert = {
   ...{ code: 'gateway-gone', severity: 'amber', facts: {}, sentence: 'look', page: '/cluster' },

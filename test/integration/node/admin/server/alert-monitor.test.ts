@@ -18,7 +18,7 @@ import { channelAlerts, createAlertsService } from '#node/admin/features/monitor
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const MINUTE_MS = 60_000;
 const SECRET = 'canary-secret-of-the-webhook';

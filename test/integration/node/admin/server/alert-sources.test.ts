@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { type Alert, collectAlerts, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const failed: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
 

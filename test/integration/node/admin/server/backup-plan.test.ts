@@ -22,8 +22,8 @@ import type { BackupPlanChange } from '#node/admin/features/system/backup/backup
 import { removeExpired } from '#node/admin/features/system/backup/make-backup.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { NO_S3_SERVER, s3Server } from '#test/support/node/admin/backup/s3-server.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
 const [first, second] = [await generateAgeKey(), await generateAgeKey()];

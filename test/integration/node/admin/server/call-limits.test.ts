@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { createCallLimits } from '#node/admin/server/api/call-limits.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const COSTLY_CALLS = 30; // A twentieth of the lowest limit.
 

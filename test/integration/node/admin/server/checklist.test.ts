@@ -19,7 +19,7 @@ import type { ServerRow } from '#node/admin/features/system/server-certificates/
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const NOTHING_WRONG: GatewayFacts = { withoutHttps: [], failingChannels: [], uncheckedListeners: [] };
 

@@ -19,11 +19,11 @@ import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-sta
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { draft } from '../../../../support/consensus/scratch-log.ts';
-import { opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { opensslTsa, type TestTsa } from '../../../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+import { draft } from '#test/support/consensus/scratch-log.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { opensslTsa, type TestTsa } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;

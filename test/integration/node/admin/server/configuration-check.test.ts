@@ -28,8 +28,8 @@ import { findExistingSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
-import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { tlsServerFiles } from '../../../../support/tls-server-files.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 // No public CA issues a certificate for a test, so this one is put on the list of roots.
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-check-'));

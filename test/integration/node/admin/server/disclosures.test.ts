@@ -17,7 +17,7 @@ import { ADMIN_PROCEDURES, adminRouter } from '#node/admin/server/admin-router.t
 import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 describe('declared disclosures', () => {
   it('include no response that the log stores for a repeated request', () => {

@@ -16,7 +16,7 @@ import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { collectKeysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { resolveSigningKeys } from '#node/pki/keyring/signing-keys.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;
 const CAROL = 'carol@example.org'; // She has no keys.

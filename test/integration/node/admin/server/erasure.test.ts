@@ -33,9 +33,9 @@ import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
-import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
-import { opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
 let parts: Parameters<typeof erasureService>[0];

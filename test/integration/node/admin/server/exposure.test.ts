@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { GuardedAction } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { addPetrasCertificate } from '#test/support/node/admin/server/seed.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 function approveEverything(
   t: TestContext,

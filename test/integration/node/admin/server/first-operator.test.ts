@@ -16,7 +16,7 @@ import { passwordMatches } from '#node/admin/features/access/operators/password.
 import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 describe('a new gateway', () => {
   let running: RunningLedger;

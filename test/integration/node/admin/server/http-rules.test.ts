@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const PROXIED = {
   'x-sealgate-request': 'test',

@@ -5,7 +5,7 @@ import { SIGN_IN_STREAM } from '#domain/admin/operators/sign-in-settings.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
 const HOUR_MS = 3_600_000;

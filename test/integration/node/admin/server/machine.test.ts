@@ -19,10 +19,10 @@ import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/rou
 import { followLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
-import { type ServerFiles, serverFiles } from '../../../../support/node/admin/server/server-files.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
+import { type ServerFiles, serverFiles } from '#test/support/node/admin/server/server-files.ts';
 
 const DAY_MS = 86_400_000;
 

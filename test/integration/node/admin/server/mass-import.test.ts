@@ -11,9 +11,9 @@ import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts'
 import { type ImportsService, importsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import type { ImportJob } from '#node/admin/features/pki/imports/imports-types.ts';
 import { readZipFiles } from '#node/admin/features/pki/imports/zip-entries.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const DAY = 86_400_000;
 let stage: RealParts;

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { Role } from '#domain/admin/operators/role.ts';
 import type { MenuCounters } from '#node/admin/features/monitoring/status/menu-counters.ts';
+import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 async function countersFor(t: TestContext, role: Role, queue: object): Promise<MenuCounters> {
   const web = await runningWeb();

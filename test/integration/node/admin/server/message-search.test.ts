@@ -28,7 +28,7 @@ import {
   isOurs,
   traceMessage,
   traceRejection,
-} from '../../../../support/node/admin/server/tracked-messages.ts';
+} from '#test/support/node/admin/server/tracked-messages.ts';
 
 const NOW = Date.now();
 const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };

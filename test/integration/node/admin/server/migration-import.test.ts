@@ -10,13 +10,13 @@ import { importsService } from '#node/admin/features/pki/imports/imports-service
 import type { ImportContent } from '#node/admin/features/pki/imports/imports-types.ts';
 import { listProcedures } from '#node/admin/server/api/access-rules.ts';
 import { ensurePassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import {
   type CertificateShape,
   DAY,
   makeCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 let stage: RealParts;
 before(async () => {

@@ -18,8 +18,8 @@ import { traceResponseSchema } from '#node/admin/features/mail/messages/trace-qu
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { noticeTraceId, traceNotice } from '#node/storage/trace/notice-trace.ts';
-import { journals } from '../../../../support/node/admin/server/trace-fixture.ts';
-import { append, isOurs } from '../../../../support/node/admin/server/tracked-messages.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { append, isOurs } from '#test/support/node/admin/server/tracked-messages.ts';
 
 const START_MS = Date.now() - DAY_MS;
 const ID = newSpoolId('gw-1', 1, START_MS);

@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
 let two: Awaited<ReturnType<typeof twoAdminServers>>;

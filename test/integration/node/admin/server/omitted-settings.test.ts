@@ -5,7 +5,7 @@ import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { SETTING_SECTIONS } from '#node/admin/apply/setting-sections.ts';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const domain = 'example.org';
 let stage: RealParts;

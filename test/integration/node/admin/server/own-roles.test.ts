@@ -9,8 +9,8 @@ import { createRolesService } from '#node/admin/features/access/roles/roles-serv
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { allowedRoles, PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { approvedAction } from '#node/admin/server/api/procedure-meta.ts';
-import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { mayCall, procedureNames } from '#test/support/node/admin/server/declared-procedures.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const names = procedureNames(() => true);
 const permitted = (permissions: readonly string[], organisation: string | null = null) =>

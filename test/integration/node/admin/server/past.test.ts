@@ -6,11 +6,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { FoldCache, type FoldTask } from '#node/admin/features/audit/log/fold-cache.ts';
 import type { PastService } from '#node/admin/features/audit/log/past-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { procedureNames } from '#test/support/node/admin/server/declared-procedures.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { addSmimeKeys } from '#test/support/node/admin/server/seed.ts';
-import { procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 const ALL = { search: '', page: 0, pageRows: 50 };

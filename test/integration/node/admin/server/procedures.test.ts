@@ -6,11 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { mayCall, procedureNames } from '#test/support/node/admin/server/declared-procedures.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { addPetrasCertificate, policyState } from '#test/support/node/admin/server/seed.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
-import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 interface KnownProcedure {
   readonly _def: { readonly type: string; readonly meta?: { changes: boolean } };

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { readZipFiles, type ZipFile } from '#node/admin/features/pki/imports/zip-entries.ts';
-import { seededRandom } from '../../../../support/fault/seeded-random.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-zip-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -22,8 +22,8 @@ import {
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { decodeQuotedPrintable } from '../../../../support/gateway/mail-catcher.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;
 const settings = { time: '00:00', zone: 'UTC', to: ['olga@example.org'] };

@@ -25,7 +25,7 @@ import {
   writeSidecar,
 } from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const PREVIEW = {
   fields: [{ name: 'Subject', value: 'Discharge letter' }],

@@ -40,8 +40,8 @@ import {
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
-import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const ZONE = 'Europe/Berlin';
 const TLS = 'TLSv1.3 TLS_AES_256_GCM_SHA384';

@@ -17,13 +17,13 @@ import { perform } from '#node/admin/server/api/service-deps.ts';
 import { Problem } from '#node/admin/server/rest/problem.ts';
 import { resolveTokenCaller } from '#node/admin/server/rest/token-caller.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import {
   DAY,
   makeCertificate,
   pem,
   type TestCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 /** What the permission `change-certificates` allowed before the split. */
 const BEFORE =

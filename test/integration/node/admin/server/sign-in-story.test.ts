@@ -9,9 +9,9 @@ import { SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
 import { breakGlassAlerts } from '#node/admin/features/access/operators/break-glass.ts';
 import { RECENT_AUTH_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { softwarePasskey } from '../../../../support/node/admin/server/software-passkey.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
+import { softwarePasskey } from '#test/support/node/admin/server/software-passkey.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
 const PAGE = 'https://gateway.example.org';

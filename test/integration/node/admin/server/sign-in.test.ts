@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 describe('signing in', () => {
   let web: RunningWeb;

@@ -18,8 +18,8 @@ import {
   providerStandIn,
   STAND_IN_CLIENT,
   type Vendor,
-} from '../../../../support/node/admin/server/provider-stand-in.ts';
-import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
+} from '#test/support/node/admin/server/provider-stand-in.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
 const PAGE = 'https://gateway.example.org';

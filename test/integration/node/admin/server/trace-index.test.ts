@@ -27,7 +27,7 @@ import {
   QUARANTINED_ID,
   WAITING_ID,
   writeJournals,
-} from '../../../../support/node/admin/server/trace-fixture.ts';
+} from '#test/support/node/admin/server/trace-fixture.ts';
 
 const ALL: TraceSearch = { search: '', state: null, before: null, limit: 10 };
 const silent = pino({ level: 'silent' });

@@ -13,7 +13,7 @@ import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 async function stage(t: TestContext, format = LOG_FORMAT) {
   const running = await runningLedger();

@@ -15,10 +15,10 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { serveServices } from '#test/support/node/admin/server/serve-services.ts';
-import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
 export async function twoAdminServers(
   fetch: SignInDeps['fetch'] = { exchange: () => Promise.reject(new Error('no provider here')) },

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const DAY = 86_400_000;
 const PASSWORD = 'a password for the safe';

@@ -7,9 +7,9 @@ import { get, request as httpRequest } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { degraded, glanceOf } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
-import { degraded, glanceOf } from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import { type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 
 describe('the web process', () => {
   let web: RunningWeb;

@@ -10,7 +10,7 @@ import { webmailService } from '#node/admin/features/partners/webmail/webmail-se
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const mia = 'mia@client.example';
 const ALL = { search: '', state: null, page: 0, pageRows: 25 };

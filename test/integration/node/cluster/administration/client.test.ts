@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type ClusterClient, clusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 let ledger: RunningLedger;
 let cluster: ClusterClient;

@@ -7,7 +7,7 @@ import { fetchLogRecords, segmentsRoute } from '#node/cluster/membership/generat
 import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 import { scratchAuthority } from '../peer/scratch-ca.ts';
 
 const EVENTS = 1000;

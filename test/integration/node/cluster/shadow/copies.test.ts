@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 
 const WITHIN_MS = 20_000;

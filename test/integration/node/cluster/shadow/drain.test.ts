@@ -22,7 +22,7 @@ import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 import { fakePipeline } from './fake-pipeline.ts';
 

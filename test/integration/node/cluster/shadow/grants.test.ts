@@ -9,7 +9,7 @@ import { copyRoutes } from '#node/cluster/shadow/holder/copy-routes.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
 import { OwnerNotes } from '#node/cluster/shadow/holder/owner-notes.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 const WITHIN_MS = 20_000;

@@ -11,7 +11,7 @@ import {
   listQuarantineEntries,
 } from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { findOwners } from '../../../../support/cluster/two-copies.ts';
+import { findOwners } from '#test/support/cluster/two-copies.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
 const AFTER_MS = 4000;

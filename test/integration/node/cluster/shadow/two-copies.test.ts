@@ -21,8 +21,8 @@ import {
   listQuarantineEntries,
 } from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { findCopies } from '../../../../support/cluster/two-copies.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { findCopies } from '#test/support/cluster/two-copies.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { randomOf } from './virtual-time.ts';
 import { WaitingWorld } from './waiting-world.ts';

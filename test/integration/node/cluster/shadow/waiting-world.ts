@@ -6,8 +6,8 @@ import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
 import { markRestored } from '#node/cluster/shadow/owner/restored-spool.ts';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { findOwners, untilTwoCopies } from '../../../../support/cluster/two-copies.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { findOwners, untilTwoCopies } from '#test/support/cluster/two-copies.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 import { fakePipeline } from './fake-pipeline.ts';
 

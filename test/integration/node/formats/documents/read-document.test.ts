@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
-import { read } from '../../../../support/node/formats/documents/read.ts';
+import { read } from '#test/support/node/formats/documents/read.ts';
 
 const FIXTURES = resolve('test/support/fixtures/documents');
 const IBAN = 'NL91 ABNA 0417 1643 00';

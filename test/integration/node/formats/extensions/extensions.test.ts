@@ -15,7 +15,7 @@ import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profil
 import { checkExtensions } from '#node/formats/extensions/check-extensions.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { CmsUsers } from '../../../../support/node/formats/crypto/cms/users.ts';
+import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../../../docs/examples/more-ciphers.mjs', import.meta.url));
 const CONTENT = Buffer.from(`Content-Type: text/plain\r\n\r\n${'hello '.repeat(500)}\r\n`);

@@ -21,8 +21,8 @@ import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { classifyFault, mayBePermanent } from '#node/mail/protect/workers/fault.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
-import { parsed } from '../../../../support/domain/formats/mime/fixture.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   file,
   findings,
@@ -30,7 +30,7 @@ import {
   part,
   text,
   withFiles,
-} from '../../../../support/node/formats/inspection/messages.ts';
+} from '#test/support/node/formats/inspection/messages.ts';
 
 function zip(entries: Record<string, Buffer | string>): Promise<Buffer> {
   const archive = new ZipFile();

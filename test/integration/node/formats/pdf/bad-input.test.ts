@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { readImage } from '#node/formats/pdf/image/read-image.ts';
-import { fuzzCases, fuzzSeed } from '../../../../support/fault/mutation.ts';
+import { fuzzCases, fuzzSeed } from '#test/support/fault/mutation.ts';
 import {
   htmlMail,
   multipartMail,
@@ -18,7 +18,7 @@ import {
   renderPdf,
   textMail,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const HTML = 'text/html; charset=utf-8';
 const seed = fuzzSeed(2026);

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
-import { pdfRequest, textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { pdfRequest, textMail } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const sizeBytes = Number(process.argv[2]);
 const LINE = Buffer.from(`${Buffer.alloc(57, 0xa5).toString('base64')}\r\n`);

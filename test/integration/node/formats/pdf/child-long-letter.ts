@@ -1,6 +1,6 @@
 /** Child process of long-messages.test.ts: converts a message of a million characters to a PDF, and prints its page count. */
 import type { Buffer } from 'node:buffer';
-import { htmlMail, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { htmlMail, renderPdf, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const CHARS = 1_000_000;
 const LINES: Readonly<Record<string, (i: number) => string>> = {

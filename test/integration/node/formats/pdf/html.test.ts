@@ -1,7 +1,7 @@
 /** HTML messages in a PDF: what is shown, in which order, and what never is. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { htmlMail, pdfFixture, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { htmlMail, pdfFixture, renderPdf, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 interface Seen {
   readonly text: string;

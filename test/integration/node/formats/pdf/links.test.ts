@@ -11,7 +11,7 @@ import {
   renderPdf,
   textMail,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const seen = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
   withPdf(renderPdf(mail, { reply: null, ...changes }), (disk) => {

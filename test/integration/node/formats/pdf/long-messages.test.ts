@@ -15,7 +15,7 @@ import { placeBlocks } from '#node/formats/pdf/make-pdf.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { allSides, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { textMail } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const child = fileURLToPath(new URL('child-long-letter.ts', import.meta.url));
 /** `protect.workerMemoryMb` defaults to 256, which eight messages share. */

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
-import { readByPdfJs } from '../../../../support/node/formats/pdf/pdf-reader.ts';
+import { readByPdfJs } from '#test/support/node/formats/pdf/pdf-reader.ts';
 import {
   multipartMail,
   PASSWORD,
@@ -15,7 +15,7 @@ import {
   renderPdf,
   textMail,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const REPORT = Buffer.from('%PDF-1.4 the report itself, with the word Zanzibar in it');
 const MAIL = multipartMail('Your results, Kilimanjaro', 'multipart/mixed', [

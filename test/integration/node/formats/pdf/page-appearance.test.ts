@@ -11,7 +11,7 @@ import {
   renderPdf,
   textMail,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 /** The words on the message's first page, with their positions in points from the top. */
 function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {

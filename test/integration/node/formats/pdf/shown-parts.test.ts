@@ -8,7 +8,7 @@ import {
   pdfFixture,
   renderPdf,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 interface Seen {
   readonly text: string;

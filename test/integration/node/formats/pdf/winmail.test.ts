@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
-import { simpleTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   multipartMail,
   part,
   pdfRequest,
   renderPdf,
   withPdf,
-} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+} from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
 const FILES = [

@@ -9,8 +9,8 @@ import { describe, it } from 'node:test';
 import type { PdfRequest } from '#node/formats/pdf/port.ts';
 import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
 import type { PrintPages } from '#node/formats/render/port.ts';
-import { htmlMail, pdfRequest, textMail, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
-import { localBrowser } from '../../../../support/node/formats/render/local-browser.ts';
+import { htmlMail, pdfRequest, textMail, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
+import { localBrowser } from '#test/support/node/formats/render/local-browser.ts';
 
 const HTML = 'text/html; charset=utf-8';
 

@@ -16,8 +16,8 @@ import { promisify } from 'node:util';
 import { type AddressPlan, type HelperState, sendHeartbeat } from '#node/host/address/address-port.ts';
 import { managedConfig, standaloneConfig } from '#node/host/address/keepalived-config.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { subnet } from '../../../../support/subnet.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { subnet } from '#test/support/subnet.ts';
 
 /** The IPv4 prefix is longer than the machines' own, so that its route would win. */
 const [V4, V6] = ['192.0.2.10/25', '2001:db8::10/64'];

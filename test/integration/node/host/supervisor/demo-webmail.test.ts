@@ -11,7 +11,7 @@ import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token
 import { discardDemoMailboxes } from '#node/partners/webmail/store/demo-mailboxes.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { webmailServer } from '../../../../support/gateway/webmail-server.ts';
+import { webmailServer } from '#test/support/gateway/webmail-server.ts';
 
 const FINGERPRINT = 'ab'.repeat(32);
 

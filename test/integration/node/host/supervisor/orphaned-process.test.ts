@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { isLocked, readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const SUPERVISOR = `require('node:child_process').spawn(process.execPath, process.argv.slice(1), {
   stdio: ['ignore', 'inherit', 'inherit', 'ipc'],

@@ -14,8 +14,8 @@ import type { UnitMessage, UnitRequest } from '#node/host/supervisor/supervisor-
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-given-'));
 const settings = settingsSchema.parse({ data: folder });

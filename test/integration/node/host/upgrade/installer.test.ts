@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-installer-'));
 const [folder, state, socket] = ['packages', 'state', 'socket'].map((name) => join(root, name)) as [

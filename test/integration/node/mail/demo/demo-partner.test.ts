@@ -15,8 +15,8 @@ import { type DemoPartner, loadDemoPartner } from '#node/mail/demo/demo-partner.
 import { type PartnerTrustStore, readAsPartner } from '#node/mail/demo/read-as-partner.ts';
 import { replyAsPartner } from '#node/mail/demo/reply-as-partner.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
 const layout = dataLayout(root);

@@ -15,8 +15,8 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { submit } from '../../../../support/gateway/submit.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { submit } from '#test/support/gateway/submit.ts';
 
 const MAIL = 'From: a@example.org\r\nSubject: folded\r\n subject\r\n\r\nhello\r\n';
 

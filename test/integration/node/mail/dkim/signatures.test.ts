@@ -15,7 +15,7 @@ import { finishCopy, type OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts'
 import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { readByPython } from '../../../../support/mail-reader.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 import { mailPartsIn } from './mail-shapes.ts';
 
 const DOMAIN = 'example.org';

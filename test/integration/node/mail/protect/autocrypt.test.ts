@@ -6,7 +6,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

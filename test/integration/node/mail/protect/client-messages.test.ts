@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
-import { CLIENT_MESSAGES } from '../../../../support/client-messages.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { pdfRequest, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
-import { partsByPython } from '../../../../support/part-list.ts';
+import { CLIENT_MESSAGES } from '#test/support/client-messages.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { pdfRequest, renderPdf, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
+import { partsByPython } from '#test/support/part-list.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 

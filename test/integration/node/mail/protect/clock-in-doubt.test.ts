@@ -12,10 +12,10 @@ import {
   DAY,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { distributionPoints } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { recorded } from '../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
 
 const now = Date.now();
 const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };

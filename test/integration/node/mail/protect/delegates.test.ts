@@ -13,9 +13,9 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { readByPython } from '../../../../support/mail-reader.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

@@ -9,7 +9,7 @@ import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
 
 const MINUTE = 60_000;
 const zoe = 'zoe@example.org';

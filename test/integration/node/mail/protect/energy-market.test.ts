@@ -13,9 +13,9 @@ import { type ProfileName, partnerDecider, partnerStream } from '#domain/pki/par
 import { formatReason } from '#domain/policy/reasons.ts';
 import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const market = 'edi@stadtwerk.example';

@@ -7,7 +7,7 @@ import { joinParts, splitKeyParts } from '#node/formats/crypto/openpgp/key-parts
 import { findKeys, importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 
 const bob = 'bob@partner.example';
 let partner: GnupgPartner;

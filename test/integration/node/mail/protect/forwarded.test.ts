@@ -6,7 +6,7 @@ import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

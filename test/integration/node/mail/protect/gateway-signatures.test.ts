@@ -17,9 +17,9 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
-import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-ca.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

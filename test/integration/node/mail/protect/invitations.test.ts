@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { readByPython } from '../../../../support/mail-reader.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

@@ -34,15 +34,15 @@ import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { originalFilePath } from '#node/storage/queue/tls-fallback.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { fuzzSeed } from '../../../../support/fault/mutation.ts';
+import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import {
   calendar,
   type Disguises,
   disguises,
   part,
-} from '../../../../support/node/mail/protect/disguised-messages.ts';
-import { CERTIFICATE, factsAbout } from '../../../../support/node/mail/protect/known-users.ts';
-import { sendFolder } from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/protect/disguised-messages.ts';
+import { CERTIFICATE, factsAbout } from '#test/support/node/mail/protect/known-users.ts';
+import { sendFolder } from '#test/support/node/mail/send/running-send.ts';
 
 const SEED = fuzzSeed(20_261_220);
 const RUNS = 250;

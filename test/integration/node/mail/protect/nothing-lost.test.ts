@@ -18,7 +18,7 @@ import status from '#locales/en/status.json' with { type: 'json' };
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import { votingButtons, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { votingButtons, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,
   clearSigned,

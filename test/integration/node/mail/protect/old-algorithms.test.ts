@@ -1,7 +1,7 @@
 /** Obsolete algorithms, as produced by OpenSSL, are reported to the recipient by name. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
   clearSigned,
   mailOf,

@@ -15,8 +15,8 @@ import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/reques
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
-import { chunkedContent, MAIL } from '../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../support/node/formats/crypto/cms/users.ts';
+import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 import { mailOf, pgpEncrypted, pkcs7 } from './opening-stage.ts';
 
 const users = new CmsUsers();

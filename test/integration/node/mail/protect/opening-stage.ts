@@ -30,8 +30,8 @@ import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/reques
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { CertificateValidator, SignerQuery } from '#node/pki/validation/port.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const alice = 'alice@example.org';
 export const bob = 'bob@partner.example';

@@ -18,7 +18,7 @@ import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-enti
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
-import { readByPython } from '../../../../support/mail-reader.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 
 const MAILS = 400;
 

@@ -33,13 +33,8 @@ import {
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import {
-  AT,
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const alice = 'alice@example.org';

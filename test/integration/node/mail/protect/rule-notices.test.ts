@@ -12,7 +12,7 @@ import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { buildRuleAlerts } from '#node/mail/protect/pipeline/notify/rule-alerts.ts';
-import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
+import { readByPython, type ShownMail } from '#test/support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

@@ -11,9 +11,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
-import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
-import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { readByPython, type ShownMail } from '#test/support/mail-reader.ts';
+import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';

@@ -45,8 +45,8 @@ import {
   SETTINGS,
   scratchGateway,
   meta as scratchMeta,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 
 export const alice = 'alice@example.org';
 

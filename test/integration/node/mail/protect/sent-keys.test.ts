@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { bob, dora, mailOf, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';

@@ -10,7 +10,7 @@ import {
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY_MS = 86_400_000;
 const ALICE = 'alice@example.org';

@@ -8,6 +8,7 @@ import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { clockOf, madeStamp } from '#test/integration/node/formats/crypto/time-stamp/build-time-stamp.ts';
 import {
   DAY,
   extension,
@@ -15,15 +16,14 @@ import {
   softwareSigner,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { recorded } from '../../../../support/projections/history.ts';
-import { clockOf, madeStamp } from '../../formats/crypto/time-stamp/build-time-stamp.ts';
+} from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
 import { bob, clearSigned, mailOf, type OpeningStage, openingStage, type ReadMail } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';

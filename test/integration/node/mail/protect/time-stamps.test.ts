@@ -18,9 +18,9 @@ import {
   serveTsa,
   type TestTsa,
   type TsaServer,
-} from '../../../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { recorded } from '../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
 
 const HOUR = 3_600_000;
 const signature = Buffer.from('the value of a signature');

@@ -8,9 +8,9 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-ca.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { recorded } from '../../../../support/projections/history.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
 import {
   bob,
   clearSigned,

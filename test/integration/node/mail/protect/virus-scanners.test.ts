@@ -18,10 +18,10 @@ import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { createScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { serveScanners } from '#node/platform/fetch/scanners/scanners.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
-import { writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   RSPAMD_PASSWORD,
   runCIcap,
@@ -30,7 +30,7 @@ import {
   type ScannerProgram,
   VIRUS,
   VIRUS_NAME,
-} from '../../../../support/gateway/virus-scanners.ts';
+} from '#test/support/gateway/virus-scanners.ts';
 
 const readers = createDocumentProcesses();
 let clamd: ScannerProgram;

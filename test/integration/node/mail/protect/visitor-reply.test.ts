@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import { visitorMessageId } from '#domain/policy/planning/conversation-marks.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, sendingStage } from './sending-stage.ts';
 
 it('overrides the rules for a reply only once visitors have been able to write', async (t) => {

@@ -34,12 +34,7 @@ import {
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';
-import {
-  AT,
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const alice = 'alice@example.org';

@@ -11,9 +11,9 @@ import {
   simpleTnef,
   votingButtons,
   writeTnef,
-} from '../../../../support/domain/formats/tnef/tnef-file.ts';
-import { winmailPart } from '../../../../support/domain/formats/tnef/unpacked.ts';
-import { readByPython } from '../../../../support/mail-reader.ts';
+} from '#test/support/domain/formats/tnef/tnef-file.ts';
+import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
 import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
 

@@ -7,13 +7,10 @@ import type { ConnectionOptions } from 'node:tls';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
-import { type TlsCa, type TlsIdentity, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
-import { publishTlsRoots, toTlsRoot } from '../../../../support/node/pki/tls-roots.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
+import { type TlsCa, type TlsIdentity, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
+import { publishTlsRoots, toTlsRoot } from '#test/support/node/pki/tls-roots.ts';
 
 describe('a client certificate', () => {
   let world: TlsCa;

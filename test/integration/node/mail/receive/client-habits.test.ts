@@ -2,12 +2,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
-import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
+import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { testDevice } from './test-device.ts';
 
 const MESSAGE = 'Subject: x\r\n\r\nHello\r\n';

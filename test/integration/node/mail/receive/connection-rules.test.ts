@@ -5,12 +5,9 @@ import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 import { testDevice } from './test-device.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';

@@ -3,12 +3,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n';
 

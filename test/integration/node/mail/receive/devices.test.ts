@@ -14,13 +14,10 @@ import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts'
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { createVerifier, sha256 } from '#node/platform/auth/scram.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
-import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
+import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { type TestDevice, testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';

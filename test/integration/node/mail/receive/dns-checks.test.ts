@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
 import { createDnsChecker } from '#node/mail/receive/connection-policy/dns-checks.ts';
-import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
 const A = 1;
 const MX = 15;

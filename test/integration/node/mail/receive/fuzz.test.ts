@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
-import { fuzz, fuzzSeed } from '../../../../support/fault/mutation.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
+import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5321);

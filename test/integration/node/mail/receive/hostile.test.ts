@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { recentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import {
   type RunningReceive,
   runningReceive,
   spoolFolder,
-} from '../../../../support/node/mail/receive/running-receive.ts';
-import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
+} from '#test/support/node/mail/receive/running-receive.ts';
+import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 
 const WAIT_MS = 30_000;
 

@@ -12,10 +12,10 @@ import {
   childReceive,
   endAllChildren,
   receiveArguments,
-} from '../../../../support/node/mail/receive/child-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+} from '#test/support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/running-receive.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 after(endAllChildren);
 

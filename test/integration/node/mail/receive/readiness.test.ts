@@ -9,13 +9,10 @@ import { writeSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts'
 import { isListening, respondsToHttp } from '#node/platform/ipc/is-listening.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type ReceiveSettings,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type ReceiveSettings, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
 const MEMBER = { v: 1, node: 'a', epoch: 1, shadow: 'prefer', accepting: true } as const;
 

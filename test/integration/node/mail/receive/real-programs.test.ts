@@ -14,9 +14,9 @@ import {
   type ChildReceive,
   childReceive,
   endAllChildren,
-} from '../../../../support/node/mail/receive/child-receive.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
+} from '#test/support/node/mail/receive/child-receive.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/running-receive.ts';
 
 const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` }; // Where Debian keeps smtp-source.
 const run = (program: string, ...args: string[]): Promise<{ stdout: string }> => {

@@ -10,14 +10,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import { createVerifier } from '#node/platform/auth/scram.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { RawSmtpClient } from '../../../../support/node/mail/receive/raw-smtp-client.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
-import { type TlsCa, type TlsIdentity, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
-import { type Postfix, postfix } from '../../../../support/node/mail/send/real-servers.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
+import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
+import { type TlsCa, type TlsIdentity, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
+import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 import { testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';

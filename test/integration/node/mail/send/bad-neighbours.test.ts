@@ -2,13 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import {
-  type RunningSend,
-  routeTo,
-  runningSend,
-  soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { type RunningSend, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
 
 const MESSAGES_PER_HOP = 60;
 let send: RunningSend;

@@ -5,14 +5,9 @@ import { after, afterEach, describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import {
-  empty,
-  type RunningSend,
-  routeTo,
-  runningSend,
-} from '../../../../support/node/mail/send/running-send.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { empty, type RunningSend, routeTo, runningSend } from '#test/support/node/mail/send/running-send.ts';
 
 /** Sequences that end a message on some servers, a command after them, and every byte value. */
 const TRAPS = Buffer.concat([

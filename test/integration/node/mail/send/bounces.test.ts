@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import { runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   MAIL,
@@ -12,7 +12,7 @@ import {
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 let hop: NextHop;
 let send: RunningSend;

@@ -11,7 +11,7 @@ import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { listFallbackRequestFiles, readFallbackRequest } from '#node/storage/queue/tls-fallback.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   newCopy,
@@ -20,8 +20,8 @@ import {
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+} from '#test/support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const POLICY: StsPolicy = { mode: 'enforce', maxAgeS: 86_400, mx: ['mx.o.example'] };
 const HOUR_MS = 3_600_000;

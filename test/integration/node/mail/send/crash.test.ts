@@ -7,7 +7,7 @@ import { sendPermissions } from '#node/mail/send/permissions.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   newCopy,
@@ -17,8 +17,8 @@ import {
   type SendFolder,
   sendFolder,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type SendChild, sendChild, writeSettings } from '../../../../support/node/mail/send/send-child.ts';
+} from '#test/support/node/mail/send/running-send.ts';
+import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
 let hop: NextHop;
 let folder: SendFolder;

@@ -10,18 +10,13 @@ import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
-import { dnsRecord, tlsaFor } from '../../../../support/node/mail/send/dns-records.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import { type Postfix, postfix } from '../../../../support/node/mail/send/real-servers.ts';
-import {
-  empty,
-  type RunningSend,
-  runningSend,
-  soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { dnsRecord, tlsaFor } from '#test/support/node/mail/send/dns-records.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
+import { empty, type RunningSend, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const HERE = '127.0.0.1';
 const ZONE = 'signed.example';

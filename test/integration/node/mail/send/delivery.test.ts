@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   MAIL,
@@ -9,7 +9,7 @@ import {
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const open: { close(): Promise<void> }[] = [];
 let send: RunningSend;

@@ -6,14 +6,14 @@ import {
   type NextHop,
   nextHop,
   type ReceivedMail,
-} from '../../../../support/node/mail/send/next-hop.ts';
+} from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
 let send: RunningSend;

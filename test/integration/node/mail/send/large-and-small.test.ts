@@ -5,14 +5,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { openQueuedMessage } from '#node/mail/send/queue/queued-message.ts';
 import { queueFileName } from '#node/storage/queue/queue-header.ts';
-import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import {
-  MAIL,
-  routeTo,
-  runningSend,
-  sendFolder,
-  soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { MAIL, routeTo, runningSend, sendFolder, soon } from '#test/support/node/mail/send/running-send.ts';
 
 const LARGE = MAIL + 'A line of a large message.\r\n'.repeat(12_000);
 

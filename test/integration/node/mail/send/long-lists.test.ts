@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 let send: RunningSend;
 let hop: NextHop;

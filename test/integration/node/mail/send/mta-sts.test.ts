@@ -11,14 +11,9 @@ import { isAllowedMx, parseStsId, parseStsPolicy } from '#node/mail/smtp-client/
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import {
-  empty,
-  type RunningSend,
-  runningSend,
-  soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { empty, type RunningSend, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const HERE = '127.0.0.1';
 const HOUR_MS = 3_600_000;

@@ -7,8 +7,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
-import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import { runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
 
 it('mail waits with a reason if DNS would only route it back to the gateway', async () => {
   const itself = await nextHop({

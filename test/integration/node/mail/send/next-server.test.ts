@@ -6,7 +6,7 @@ import { isThrottling } from '#node/mail/send/destinations/throttle.ts';
 import { type DeliveryResult, parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type Route,
@@ -14,7 +14,7 @@ import {
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
 let send: RunningSend;

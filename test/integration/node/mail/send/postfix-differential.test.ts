@@ -7,15 +7,10 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { submit } from '../../../../support/gateway/submit.ts';
-import {
-  type HopScript,
-  type NextHop,
-  nextHop,
-  type Reply,
-} from '../../../../support/node/mail/send/next-hop.ts';
-import { postfix } from '../../../../support/node/mail/send/real-servers.ts';
-import { MAIL, routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { type HopScript, type NextHop, nextHop, type Reply } from '#test/support/node/mail/send/next-hop.ts';
+import { postfix } from '#test/support/node/mail/send/real-servers.ts';
+import { MAIL, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
 
 interface Case {
   readonly name: string;

@@ -5,14 +5,14 @@ import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts'
 import { type QueueCommand, runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const BY = { by: 'cli', reason: 'test' };
 let send: RunningSend;

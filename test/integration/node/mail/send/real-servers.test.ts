@@ -9,14 +9,8 @@ import {
   postfix,
   type RealServer,
   smtpSink,
-} from '../../../../support/node/mail/send/real-servers.ts';
-import {
-  empty,
-  newCopy,
-  routeTo,
-  runningSend,
-  soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/real-servers.ts';
+import { empty, newCopy, routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
 
 describe('Postfix as the next hop', () => {
   let server: Postfix;

@@ -10,14 +10,14 @@ import {
   type NextHop,
   nextHop,
   POSTFIX,
-} from '../../../../support/node/mail/send/next-hop.ts';
+} from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const DAY_MS = 86_400_000;
 let send: RunningSend;

@@ -10,14 +10,14 @@ import { afterDeferral } from '#node/mail/send/attempts/retry-schedule.ts';
 import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
 import { type QueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
+} from '#test/support/node/mail/send/running-send.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import {
   empty,
   type RunningSend,
   routeTo,
   runningSend,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+} from '#test/support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 let ca: TestCa;
 let send: RunningSend;

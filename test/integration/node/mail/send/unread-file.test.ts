@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import { routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { routeTo, runningSend, soon } from '#test/support/node/mail/send/running-send.ts';
 
 it('a message that is temporarily unreadable is deferred, not put on hold as damaged', async () => {
   let path = '';

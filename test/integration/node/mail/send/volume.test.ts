@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
-import { smtpSink } from '../../../../support/node/mail/send/real-servers.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { smtpSink } from '#test/support/node/mail/send/real-servers.ts';
 import {
   empty,
   newCopy,
@@ -14,8 +14,8 @@ import {
   type SendFolder,
   sendFolder,
   soon,
-} from '../../../../support/node/mail/send/running-send.ts';
-import { type SendChild, sendChild, writeSettings } from '../../../../support/node/mail/send/send-child.ts';
+} from '#test/support/node/mail/send/running-send.ts';
+import { type SendChild, sendChild, writeSettings } from '#test/support/node/mail/send/send-child.ts';
 
 const MB = 1024 * 1024;
 let hop: NextHop | null = null;

@@ -6,7 +6,7 @@ import { after, it } from 'node:test';
 import { connect, TLSSocket } from 'node:tls';
 import { createDaneChecks } from '#node/mail/send/tls/dane-check.ts';
 import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { testCa } from '../../../../support/node/mail/send/test-ca.ts';
+import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const SEGMENT_BYTES = 1220; // With the smallest MTU of IPv6.
 const ca = testCa();

@@ -14,8 +14,8 @@ import {
   type NextHop,
   nextHop,
   POSTFIX,
-} from '../../../../support/node/mail/send/next-hop.ts';
-import { testCa } from '../../../../support/node/mail/send/test-ca.ts';
+} from '#test/support/node/mail/send/next-hop.ts';
+import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 const limits = commandLimits(20_000);
 const CONTENT = Buffer.from('Subject: x\r\n\r\nx\r\n');

@@ -9,10 +9,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { ALICE, BERT, publishedUsers } from '../../../../support/node/partners/key-server/published-users.ts';
-import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { ALICE, BERT, publishedUsers } from '#test/support/node/partners/key-server/published-users.ts';
+import { runningKeyServer } from '#test/support/node/partners/key-server/running-key-server.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 /** `example.org` by the advanced method, `one.example.org` by the direct one. */
 const HOSTS = ['openpgpkey.example.org', 'one.example.org'];

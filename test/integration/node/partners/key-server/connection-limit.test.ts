@@ -7,7 +7,7 @@ import https from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { it } from 'node:test';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
-import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
+import { runningKeyServer } from '#test/support/node/partners/key-server/running-key-server.ts';
 
 const NO_KEYS = { authorities: async () => null } as unknown as PublicKeysPort;
 

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   ALICE,
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../support/node/partners/key-server/published-users.ts';
+} from '#test/support/node/partners/key-server/published-users.ts';
 import {
   type RunningKeyServer,
   runningKeyServer,
-} from '../../../../support/node/partners/key-server/running-key-server.ts';
+} from '#test/support/node/partners/key-server/running-key-server.ts';
 
 let users: PublishedUsers;
 let server: RunningKeyServer;

@@ -20,8 +20,8 @@ import {
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../support/node/partners/key-server/published-users.ts';
-import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/partners/key-server/published-users.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 let users: PublishedUsers;

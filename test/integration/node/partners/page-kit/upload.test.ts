@@ -18,7 +18,7 @@ import {
   look,
   MESSAGE_KEY,
   valid,
-} from '../../../../support/node/partners/portal/demo-portal.ts';
+} from '#test/support/node/partners/portal/demo-portal.ts';
 
 const FILES_MAX = 12;
 const BYTES_MAX = 3_000_000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { openLink, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { AT, type ScratchGateway, scratchGateway } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { AT, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 let gateway: ScratchGateway;
 before(async () => {

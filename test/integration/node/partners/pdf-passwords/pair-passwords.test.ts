@@ -14,12 +14,7 @@ import {
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import {
-  AT,
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 let gateway: ScratchGateway;
 let pdfKeys: ReturnType<typeof createPdfKeysClient>;

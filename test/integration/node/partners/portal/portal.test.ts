@@ -23,7 +23,7 @@ import {
   look,
   MESSAGE_KEY,
   valid,
-} from '../../../../support/node/partners/portal/demo-portal.ts';
+} from '#test/support/node/partners/portal/demo-portal.ts';
 
 const opening: LinkState = {
   kind: 'reply',

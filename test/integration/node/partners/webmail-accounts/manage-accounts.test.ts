@@ -22,11 +22,7 @@ import {
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import {
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const FORM = { form: 'digits', bits: 80 } as const;
 let gateway: ScratchGateway;

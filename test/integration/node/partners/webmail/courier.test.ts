@@ -6,15 +6,15 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   settingsNamed,
   type TestCourier,
   type TestServer,
   testCourier,
   testServer,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
+} from '#test/support/node/partners/webmail/link-stage.ts';
 
 const SOON_MS = 60_000;
 let server: TestServer;

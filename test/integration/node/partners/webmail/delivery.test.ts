@@ -14,14 +14,14 @@ import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   type TestCourier,
   type TestServer,
   testCourier,
   testServer,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
-import { MAILBOX, mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/link-stage.ts';
+import { MAILBOX, mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const SOON_MS = 60_000;
 const TO_MIA = { addresses: ['mia@client.example'] } as never;

@@ -6,12 +6,8 @@ import { defineHandler, serveRequests } from '#node/mail/protect/webmail/serve-r
 import { callGateway, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import {
-  settingsNamed,
-  testCourier,
-  testServer,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
 const SHOUT = { name: 'shout', params: z.string().max(20), result: z.string() };
 const WHO = { name: 'who', params: z.string(), result: z.object({ name: z.string() }) };

@@ -2,12 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { WEBMAIL_FEATURES } from '#node/partners/webmail/protocol/poll.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import {
-  settingsNamed,
-  testCourier,
-  testServer,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
 const SOON_MS = 60_000;
 

@@ -6,8 +6,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { freePort } from '../../../../support/free-port.ts';
-import { PROGRAM } from '../../../../support/program.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { PROGRAM } from '#test/support/program.ts';
 
 for (const [setting, line] of [
   ['port', 3],

@@ -4,20 +4,20 @@ import { readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   type TestCourier,
   type TestServer,
   testCourier,
   testServer,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
+} from '#test/support/node/partners/webmail/link-stage.ts';
 import {
   chosenLock,
   MAILBOX,
   mailboxRecord,
   mailNamed,
   octets,
-} from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/store-folder.ts';
 
 const SOON_MS = 60_000;
 let first: TestServer;

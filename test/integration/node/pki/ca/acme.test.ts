@@ -22,19 +22,15 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { BINDING } from '../../../../support/node/pki/ca/acme-accounts.ts';
-import {
-  type AcmeServer,
-  acmeServer,
-  type ChallengeMail,
-} from '../../../../support/node/pki/ca/acme-server.ts';
-import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
+import { BINDING } from '#test/support/node/pki/ca/acme-accounts.ts';
+import { type AcmeServer, acmeServer, type ChallengeMail } from '#test/support/node/pki/ca/acme-server.ts';
+import { listedUsers } from '#test/support/node/pki/ca/enrolling-gateway.ts';
 import {
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;

@@ -26,15 +26,15 @@ import { createHsmToken, type Token } from '#node/pki/hsm/process/token.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { type SoftHsm, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 2;
 let soft: SoftHsm;

@@ -19,14 +19,14 @@ import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 

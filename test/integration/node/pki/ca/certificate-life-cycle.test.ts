@@ -20,14 +20,14 @@ import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
 import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { opensslVerdict, pem } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { opensslVerdict, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const alice = 'alice@one.example.org';

@@ -5,17 +5,10 @@ import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.t
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import type { EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
-import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
-import {
-  type EnrollingGateway,
-  enrollingGateway,
-} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
-import {
-  SWISSSIGN,
-  swisssignError,
-  swisssignServer,
-} from '../../../../support/node/pki/ca/swisssign-server.ts';
-import type { VendorRequest, VendorServer } from '../../../../support/node/pki/ca/vendor-server.ts';
+import { DIGICERT, digicertError, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
+import { type EnrollingGateway, enrollingGateway } from '#test/support/node/pki/ca/enrolling-gateway.ts';
+import { SWISSSIGN, swisssignError, swisssignServer } from '#test/support/node/pki/ca/swisssign-server.ts';
+import type { VendorRequest, VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
 
 let gateway: EnrollingGateway;
 before(async () => {

@@ -14,12 +14,8 @@ import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { renewOpenPgpKeys } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import {
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 let gateway: ScratchGateway;
 let gpg: Gnupg;

@@ -24,14 +24,14 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
-import { EST_USER, type EstServer, estServer } from '../../../../support/node/pki/ca/est-server.ts';
+import { listedUsers } from '#test/support/node/pki/ca/enrolling-gateway.ts';
+import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/est-server.ts';
 import {
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const HOUR = 3_600_000;
 const domain = 'example.org';

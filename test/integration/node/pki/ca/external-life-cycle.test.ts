@@ -36,13 +36,10 @@ import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { requestForUser } from '#node/pki/ca/user-csr.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
-import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
-import {
-  type EnrollingGateway,
-  enrollingGateway,
-} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
-import { meta, SETTINGS } from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import type { VendorServer } from '../../../../support/node/pki/ca/vendor-server.ts';
+import { DIGICERT, digicertError, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
+import { type EnrollingGateway, enrollingGateway } from '#test/support/node/pki/ca/enrolling-gateway.ts';
+import { meta, SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import type { VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
 
 const settings = { ...SETTINGS, rootKey: SETTINGS.issuingKey, userKey: SETTINGS.issuingKey };
 const RUNNING = new AbortController().signal;

@@ -11,14 +11,14 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { findIssuingCa, latestCrl, type OwnCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { gpgsmVerdicts } from '#test/integration/node/formats/crypto/x509/gpgsm-verdicts.ts';
+import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { gpgsmVerdicts } from '../../formats/crypto/x509/gpgsm-verdicts.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // GnuPG can only use the real clock.
 let gateway: ScratchGateway;

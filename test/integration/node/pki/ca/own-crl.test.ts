@@ -17,7 +17,7 @@ import {
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const SERIALS = 20_000; // Ten thousand users with two certificates each.

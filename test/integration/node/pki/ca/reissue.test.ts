@@ -15,14 +15,14 @@ import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { usersToReissue } from '#projections/reissue-work.ts';
-import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
+import { listedUsers } from '#test/support/node/pki/ca/enrolling-gateway.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const HOUR = 3_600_000;
 const USER_COUNT = 12;

@@ -15,12 +15,8 @@ import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import {
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const ALICE = 'alice@example.org';
 const DAY_MS = 86_400_000;

@@ -7,14 +7,14 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const password = 'for the safe';

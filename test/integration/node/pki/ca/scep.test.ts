@@ -20,15 +20,12 @@ import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import {
-  type EnrollingGateway,
-  enrollingGateway,
-} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
-import { NDES_USER, type NdesServer, ndesServer } from '../../../../support/node/pki/ca/ndes-server.ts';
-import { meta, SETTINGS } from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type EnrollingGateway, enrollingGateway } from '#test/support/node/pki/ca/enrolling-gateway.ts';
+import { NDES_USER, type NdesServer, ndesServer } from '#test/support/node/pki/ca/ndes-server.ts';
+import { meta, SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 let gateway: EnrollingGateway;
 before(async () => {

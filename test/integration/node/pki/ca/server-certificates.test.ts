@@ -16,14 +16,14 @@ import { createCaSigner, readCa } from '#node/pki/ca/own-ca.ts';
 import { startServerCertificates } from '#node/pki/ca/process-certificates.ts';
 import { publicKeyPath, watchCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   AT,
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const DAY = 86_400_000;
 const WAIT_MS = 20_000;

@@ -16,13 +16,13 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
-import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   meta,
   type ScratchGateway,
   SETTINGS,
   scratchGateway,
-} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-company-'));
 const nowMs = Math.floor(Date.now() / 1000) * 1000;

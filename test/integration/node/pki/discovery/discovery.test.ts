@@ -32,9 +32,9 @@ import { createPartnerKeySearch, type PartnerKeySearch } from '#node/pki/key-sea
 import { findDiscoveredKeys } from '#node/pki/keyring/discovered-keys.ts';
 import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const domain = 'clinic.example';
 const BOB = `bob@${domain}`;

@@ -7,7 +7,7 @@ import pino from 'pino';
 import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
 import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { createHsmToken } from '#node/pki/hsm/process/token.ts';
-import type { SoftToken } from '../../../../support/node/pki/hsm/softhsm.ts';
+import type { SoftToken } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const [given = '', scratch = ''] = process.argv.slice(2);
 const settings = JSON.parse(given) as SoftToken['settings'];

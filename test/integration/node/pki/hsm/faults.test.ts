@@ -17,9 +17,9 @@ import { createSessionPool, type SessionPool } from '#node/pki/hsm/process/sessi
 import { createHsmToken, type Token } from '#node/pki/hsm/process/token.ts';
 import { findObjects, loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type FaultyModule, faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
-import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type FaultyModule, faultyModule } from '#test/support/node/pki/hsm/faulty-module.ts';
+import { type SoftHsm, type SoftToken, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 3;
 const TIMEOUT_MS = 4000;

@@ -13,9 +13,9 @@ import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { distrustKey, trustKey } from '#node/pki/hsm/thread/trust-key.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
-import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
+import { type SoftHsm, type SoftToken, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const MAIN = join(import.meta.dirname, '../../../../../node/main.ts');
 

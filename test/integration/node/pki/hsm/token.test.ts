@@ -20,7 +20,7 @@ import { checkKeyProtection } from '#node/pki/hsm/thread/key-protection.ts';
 import { sealingKeyTemplate } from '#node/pki/hsm/thread/sealing-keys.ts';
 import { loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import { type SoftHsm, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 2;
 let soft: SoftHsm;

@@ -15,8 +15,8 @@ import { queryWkd } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
 
 const request =
   'req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -';

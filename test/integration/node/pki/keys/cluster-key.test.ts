@@ -23,7 +23,7 @@ import {
   type RunningKeys,
   recordKey,
   runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 
 const SECOND = 'gateway-2';
 const scheme = { scheme: 'ecdsa', hash: 'sha256' } as const;

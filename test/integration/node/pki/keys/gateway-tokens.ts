@@ -6,7 +6,7 @@ import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
 import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { createHsmToken } from '#node/pki/hsm/process/token.ts';
-import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 1;
 

@@ -16,11 +16,7 @@ import {
 import { HsmError, type HsmPort } from '#node/pki/hsm/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
-import {
-  memoryLedger,
-  type RunningKeys,
-  runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
+import { memoryLedger, type RunningKeys, runningKeys } from '#test/support/node/pki/keys/running-keys.ts';
 import { gatewayTokens } from './gateway-tokens.ts';
 
 const MINUTE_MS = 60_000;

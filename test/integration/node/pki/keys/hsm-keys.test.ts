@@ -18,14 +18,14 @@ import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 import type { GeneratedHsmKey } from '#node/pki/keys/port.ts';
 import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
+import { scratchAuthority } from '#test/integration/node/cluster/peer/scratch-ca.ts';
 import {
   keyEventRef,
   memoryLedger,
   type RunningKeys,
   recordResidentKey,
   runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
-import { scratchAuthority } from '../../cluster/peer/scratch-ca.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 import { moduleInMemory } from './module-in-memory.ts';
 
 const PKCS1: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };

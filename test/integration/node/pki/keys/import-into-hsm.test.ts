@@ -43,10 +43,10 @@ import { removeRootKey, saveRootKey } from '#node/pki/ca/root-key.ts';
 import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
 import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { createHsmToken } from '#node/pki/hsm/process/token.ts';
-import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
-import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { faultyModule } from '#test/support/node/pki/hsm/faulty-module.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
 const soft = softHsm();
 const faulty = faultyModule(soft);

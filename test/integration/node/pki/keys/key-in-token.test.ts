@@ -29,7 +29,7 @@ import { TokenKey, TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   keyEventRef,
   type MemoryLedger,
@@ -37,7 +37,7 @@ import {
   type RunningKeys,
   recordKey,
   runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 import { type GatewayToken, gatewayTokens } from './gateway-tokens.ts';
 
 const WAIT_MS = 30_000;

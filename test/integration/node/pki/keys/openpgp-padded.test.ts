@@ -4,7 +4,7 @@ import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { importOpenPgpKey } from '#node/pki/keys/process/openpgp-keys.ts';
-import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 
 const ALGORITHM_ECDH = 18;
 const dora = 'dora@example.org';

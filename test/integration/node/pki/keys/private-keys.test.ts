@@ -24,7 +24,7 @@ import {
   type RunningKeys,
   recordKey,
   runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 
 const SUBJECT = 'person/alice@example.org';
 const publicKeyOf = (spki: Uint8Array): KeyObject =>

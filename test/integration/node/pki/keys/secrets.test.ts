@@ -14,7 +14,7 @@ import {
   type RunningKeys,
   recordKey,
   runningKeys,
-} from '../../../../support/node/pki/keys/running-keys.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 
 const SUBJECT = 'person/alice@example.org';
 const scheme = { scheme: 'rsa-pkcs1', hash: 'sha256' } as const;

@@ -13,7 +13,7 @@ import type { GeneratedKey, SecretEventRef } from '#node/pki/keys/port.ts';
 import { start } from '#node/pki/keys/process/start.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 const scheme = { scheme: 'rsa-pkcs1', hash: 'sha256' } as const;
 const tbs = Buffer.from('to be signed');

@@ -18,9 +18,9 @@ import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import { MasterKeyJob, type MasterKeyJobPorts, OwnToken } from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
-import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
-import { type MemoryLedger, memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+import { faultyModule } from '#test/support/node/pki/hsm/faulty-module.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
+import { type MemoryLedger, memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const node = 'gateway-1';
 const soft = softHsm();

@@ -23,14 +23,14 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
   type PointShape,
-} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localStatusPorts } from '../../../../support/node/pki/revocation/local-validation.ts';
+} from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localStatusPorts } from '#test/support/node/pki/revocation/local-validation.ts';
 
 const [ONE, TWO, CHANGES, OF_SIGNER] = ['one', 'two', 'changes', 'signer'].map(
   (name) => `http://ca.example/${name}.crl`,

@@ -8,14 +8,14 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
-import { freePort } from '../../../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   DAY,
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
 const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };

@@ -19,8 +19,8 @@ import {
   pem,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
 const top = root();
 const low = intermediateCa(top, 'Low').certificate;

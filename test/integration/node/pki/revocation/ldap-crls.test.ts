@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { createValidateClient, type ValidateClient } from '#node/pki/revocation/client.ts';
-import { LDAP_BASE, type Slapd, startSlapd } from '../../../../support/gateway/slapd.ts';
+import { LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
 import {
   DAY,
   makeCertificate,
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
   type PointShape,
-} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+} from '#test/support/node/formats/crypto/x509/build-crl.ts';
 import { type ValidateStage, validateStage } from './validate-stage.ts';
 
 const nowMs = Math.floor(Date.now() / 1000) * 1000;

@@ -20,15 +20,15 @@ import { createCaSigner, findIssuingCa } from '#node/pki/ca/own-ca.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { freePort } from '../../../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 import {
   DAY,
   pem,
   publicDer,
   root as strangeRoot,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocation/openssl-responder.ts';
 import { meta, type ValidateStage, validateStage } from './validate-stage.ts';
 
 const run = promisify(execFile);

@@ -28,10 +28,10 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { distributionPoints, makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localStatusPorts } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints, makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localStatusPorts } from '#test/support/node/pki/revocation/local-validation.ts';
+import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
 const OF_RESPONDER = 'http://ca.example/responder.crl';
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` can only use the real time.

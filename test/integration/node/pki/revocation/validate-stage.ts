@@ -15,9 +15,9 @@ import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { SETTINGS, meta as testMeta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { SETTINGS, meta as testMeta } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 export const meta = () => testMeta({ atMs: Date.now() });
 

@@ -15,7 +15,7 @@ import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts'
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { portProblem } from '#node/platform/config/start-problem.ts';
-import { pem, root } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { pem, root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -10,7 +10,7 @@ import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-listener-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -4,19 +4,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { getFromDirectory, readDirectoryUrl, searchDirectory } from '#node/platform/fetch/directory.ts';
-import {
-  LDAP_ADMIN,
-  LDAP_BASE,
-  type Slapd,
-  startSlapd,
-  userLdif,
-} from '../../../../support/gateway/slapd.ts';
-import {
-  DAY,
-  root,
-  userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
+import { DAY, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 
 const loopback = allowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1_000_000 };

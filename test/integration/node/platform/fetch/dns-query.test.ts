@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { queryDns } from '#node/platform/fetch/dns-query.ts';
-import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 
 const OPENPGPKEY = 61;
 const key = Buffer.alloc(5000, 'a key larger than a datagram ');

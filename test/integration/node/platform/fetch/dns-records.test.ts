@@ -4,7 +4,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createDnsRecordLookup } from '#node/platform/fetch/dns-records.ts';
-import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 
 describe('records of other domains', () => {
   let resolver: Resolver;

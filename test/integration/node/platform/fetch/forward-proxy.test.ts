@@ -19,9 +19,9 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
-import { type Squid, squid } from '../../../../support/node/platform/fetch/squid.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
+import { type Squid, squid } from '#test/support/node/platform/fetch/squid.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
 const tls = privateCa(folder);

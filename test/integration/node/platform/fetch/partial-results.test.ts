@@ -8,7 +8,7 @@ import type { Entry } from '#node/partners/key-server/ldap/message.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory, selectReferrals } from '#node/platform/fetch/directory.ts';
 import type { DirectoryResult, DirectorySearch } from '#node/platform/fetch/port.ts';
-import { LDAP_ADMIN, LDAP_BASE, startSlapd, userLdif } from '../../../../support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import { type Page, scriptedDirectory } from './scripted-directory.ts';
 
 const loopback = allowedRanges(['127.0.0.0/8']);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
-import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
-import { dnsRecord } from '../../../../support/node/mail/send/dns-records.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { dnsRecord } from '#test/support/node/mail/send/dns-records.ts';
 
 const COUNT = 1000;
 let resolver: Resolver;

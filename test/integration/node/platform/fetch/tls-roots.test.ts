@@ -18,8 +18,8 @@ import { publicCas } from '#node/platform/fetch/public-cas.ts';
 import { tlsOptions } from '#node/platform/fetch/trust-options.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
-import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
-import { publishTlsRoots, toTlsRoot } from '../../../../support/node/pki/tls-roots.ts';
+import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
+import { publishTlsRoots, toTlsRoot } from '#test/support/node/pki/tls-roots.ts';
 
 const host = 'localhost';
 let ca: TlsCa;

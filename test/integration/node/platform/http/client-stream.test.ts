@@ -11,7 +11,7 @@ import { setImmediate } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { tlsCa } from '../../../../support/node/mail/receive/tls-ca.ts';
+import { tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 
 const SERVER = `
   const { parentPort, workerData: { cert, key, ticketsSent } } = require('node:worker_threads');

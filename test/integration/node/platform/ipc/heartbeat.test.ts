@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const DEAD_AFTER_MS = 1200;
 const SERVE = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts'; await serveHeartbeat(process.argv[1], () => {});`;

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import { SocketInUseError } from '#node/platform/ipc/unix-listener.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ipc-'));
 const path = join(folder, 'x.sock');

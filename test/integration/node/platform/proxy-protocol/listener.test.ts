@@ -13,10 +13,10 @@ import { connect as connectTls } from 'node:tls';
 import { pino } from 'pino';
 import { createPublicApp } from '#node/partners/page-kit/app.ts';
 import { startOcspListener } from '#node/pki/revocation/ocsp-listener.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { runHaproxy } from '../../../../support/haproxy.ts';
-import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { PROXY_LOCAL, proxyV1 } from '../../../../support/proxy-header.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { runHaproxy } from '#test/support/haproxy.ts';
+import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
+import { PROXY_LOCAL, proxyV1 } from '#test/support/proxy-header.ts';
 
 const [BALANCER, CLIENT] = ['127.0.0.2', '127.0.0.3'];
 const request = (body = ''): string =>

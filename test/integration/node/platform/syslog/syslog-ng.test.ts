@@ -11,9 +11,9 @@ import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { tlsServerFiles } from '../../../../support/tls-server-files.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const WAIT_MS = 60_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-syslog-ng-'));

@@ -9,9 +9,9 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { openSyslog, type SyslogMessage } from '#node/platform/syslog/syslog-link.ts';
 import { createSyslogSender } from '#node/platform/syslog/syslog-sender.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { type Rsyslog, rsyslog } from '../../../../support/gateway/rsyslog.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Rsyslog, rsyslog } from '#test/support/gateway/rsyslog.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WAIT_MS = 60_000;
 let server: Rsyslog;

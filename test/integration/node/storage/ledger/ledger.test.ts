@@ -11,8 +11,8 @@ import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { SNAPSHOT_BYTES_MAX } from '#node/storage/ledger/port.ts';
-import { draft } from '../../../../support/consensus/scratch-log.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { draft } from '#test/support/consensus/scratch-log.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 describe('the ledger over its socket', () => {
   let ledger: RunningLedger;

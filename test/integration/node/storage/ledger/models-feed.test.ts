@@ -11,8 +11,8 @@ import { after, before, describe, it } from 'node:test';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 let running: RunningLedger;
 let ledger: LedgerClient;

@@ -22,11 +22,11 @@ import {
   listEvent,
   META,
   pseudonymise,
-} from '../../../../support/consensus/redactions.ts';
-import { all, draft } from '../../../../support/consensus/scratch-log.ts';
-import { secondVerdicts, secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
-import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+} from '#test/support/consensus/redactions.ts';
+import { all, draft } from '#test/support/consensus/scratch-log.ts';
+import { secondVerdicts, secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
+import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 const GONE = 'erased-1@erased.invalid';
 const derOf = (address: string): string => Buffer.from(address).toString('base64url');

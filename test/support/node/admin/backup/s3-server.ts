@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { S3Access } from '#node/admin/backup/stores/s3-store.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '../../../free-port.ts';
-import { until } from '../../../gateway/until.ts';
-import { type TlsServerFiles, tlsServerFiles } from '../../../tls-server-files.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type TlsServerFiles, tlsServerFiles } from '#test/support/tls-server-files.ts';
 
 const START_MS = 60_000;
 

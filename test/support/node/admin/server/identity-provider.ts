@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 // @ts-expect-error: the package has no types.
 import OidcProvider from 'oidc-provider';
-import type { TlsServerFiles } from '../../../tls-server-files.ts';
+import type { TlsServerFiles } from '#test/support/tls-server-files.ts';
 import type { WebClient } from './web-client.ts';
 
 export const CLIENT = { clientId: 'sealgate', secret: 'a secret of the client: 100% & more' };

@@ -17,9 +17,9 @@ import { createCertificateValidator } from '#node/pki/validation/certificate-val
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { SETTINGS } from '../../pki/ca/scratch-gateway.ts';
-import { localValidation } from '../../pki/revocation/local-validation.ts';
-import { runningLedger } from '../../storage/ledger/running-ledger.ts';
+import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 
 const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
 

@@ -3,9 +3,9 @@
  * OpenSSL and GnuPG make the cryptographic structures.
  */
 import * as fc from 'fast-check';
-import { simpleTnef } from '../../../domain/formats/tnef/tnef-file.ts';
-import { opensslPartner } from '../../../gateway/openssl.ts';
-import { Gnupg } from '../../formats/crypto/openpgp/gnupg.ts';
+import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const base64 = (bytes: Buffer | string): string =>
   Buffer.from(bytes).toString('base64').replace(/.{76}/g, '$&\r\n');

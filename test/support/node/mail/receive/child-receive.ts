@@ -5,9 +5,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { receivePermissions } from '#node/mail/receive/permissions.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { freePort } from '../../../free-port.ts';
-import { PROGRAM } from '../../../program.ts';
-import { startSyncService } from '../../host/sync-service.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { startSyncService } from '#test/support/node/host/sync-service.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import type { SpoolFolder } from './running-receive.ts';
 
 export interface ChildReceive {

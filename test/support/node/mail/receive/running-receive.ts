@@ -11,7 +11,7 @@ import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { freePort } from '../../../free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 
 export interface SpooledMail {
   readonly header: SpoolHeader;

@@ -1,7 +1,7 @@
 /** Records of a test's zone, as `startResolver` takes them. */
 import { createHash, X509Certificate } from 'node:crypto';
 import * as packets from 'dns-packet';
-import type { DnsRecord } from '../../../gateway/validating-resolver.ts';
+import type { DnsRecord } from '#test/support/gateway/validating-resolver.ts';
 
 /** Not in the package's types. */
 interface Encoder {

@@ -13,7 +13,7 @@ import { type Settings, settingsSchema } from '#node/platform/config/settings.ts
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { buildQueueId, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
-import { until } from '../../../gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 export interface NewMail {
   readonly sender?: string | null;

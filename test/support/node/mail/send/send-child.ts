@@ -5,8 +5,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sendPermissions } from '#node/mail/send/permissions.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { PROGRAM } from '../../../program.ts';
-import { startSyncService } from '../../host/sync-service.ts';
+import { startSyncService } from '#test/support/node/host/sync-service.ts';
+import { PROGRAM } from '#test/support/program.ts';
 import type { Route, SendFolder } from './running-send.ts';
 
 export interface SendChild {

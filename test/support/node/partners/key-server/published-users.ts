@@ -5,7 +5,12 @@ import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { meta, type ScratchGateway, SETTINGS, scratchGateway } from '../../pki/ca/scratch-gateway.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 export const ALICE = 'alice@example.org';
 /** Has certificates only. */

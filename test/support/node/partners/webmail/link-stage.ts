@@ -20,7 +20,7 @@ import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/tls-identity.
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
-import { freePort } from '../../../free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 
 const log = createProcessLog('test');
 const branding = { organisation: 'Example', colour: '#123456', logo: null, footer: '' };

@@ -26,8 +26,8 @@ import { portClient } from '#node/platform/ipc/port.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
-import { freePort } from '../../../free-port.ts';
-import { type Visitor, visitorAt } from '../../../gateway/webmail-stage.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type Visitor, visitorAt } from '#test/support/gateway/webmail-stage.ts';
 
 export const ADDRESS = 'mia@client.example';
 export const PASSWORD = 'green piano over seven hills';

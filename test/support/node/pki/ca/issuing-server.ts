@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type OpensslCa, opensslCa } from '../../../gateway/openssl-ca.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
 
 export interface IssuingServer extends OpensslCa {
   file(name: string): Buffer;

@@ -12,7 +12,7 @@ import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog } from '../../../consensus/scratch-log.ts';
+import { all, openLog } from '#test/support/consensus/scratch-log.ts';
 
 export const AT = Date.UTC(2030, 0, 15);
 

@@ -7,7 +7,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type OpensslCa, opensslCa } from '../../../gateway/openssl-ca.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
 
 export interface VendorRequest {
   readonly method: string;

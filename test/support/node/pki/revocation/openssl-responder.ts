@@ -6,8 +6,12 @@ import { join } from 'node:path';
 import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { until } from '../../../gateway/until.ts';
-import { extension, pem, type TestCertificate } from '../../formats/crypto/x509/build-certificate.ts';
+import { until } from '#test/support/gateway/until.ts';
+import {
+  extension,
+  pem,
+  type TestCertificate,
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 /** For a certificate's `more`: where its responder and its issuer's certificate are. */
 export const aiaExtension = (places: { readonly ocsp?: string; readonly issuer?: string }) => {

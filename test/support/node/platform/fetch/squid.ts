@@ -11,8 +11,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decode, encode } from 'dns-packet';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '../../../free-port.ts';
-import { until } from '../../../gateway/until.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const PROXY_PASSWORD = 'canary: pass word';
 const NXDOMAIN = 3;

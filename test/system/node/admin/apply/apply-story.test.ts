@@ -12,13 +12,13 @@ import { promisify } from 'node:util';
 import { parse, stringify } from 'yaml';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
-import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 import {
   CONDITIONAL_PROCEDURES,
   describedClient,
-} from '../../../../support/node/admin/server/rest/described-client.ts';
+} from '#test/support/node/admin/server/rest/described-client.ts';
 
 const EXAMPLE = 'docs/examples/apply.yaml';
 const NO_CHANGE = /No change/;

@@ -19,14 +19,14 @@ import type {
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { READ_MODELS_FORMAT } from '#projections/read-models.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import { type MailCatcher, mailCatcher } from '../../../../support/gateway/mail-catcher.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
-import { allowPasswordOnly } from '../../../../support/gateway/password-only.ts';
-import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
-import { submit } from '../../../../support/gateway/submit.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { type MailCatcher, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
+import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const alice = 'alice@example.org';

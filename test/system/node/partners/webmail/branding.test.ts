@@ -7,17 +7,17 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
-import { testBrowser } from '../../../../support/e2e/browser.ts';
-import { accessible, fitsWidth } from '../../../../support/e2e/page-checks.ts';
-import { type Visitor, visitorAt } from '../../../../support/gateway/webmail-stage.ts';
-import { softwarePasskey } from '../../../../support/node/admin/server/software-passkey.ts';
-import { largeLogo } from '../../../../support/node/formats/pdf/large-logo.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { accessible, fitsWidth } from '#test/support/e2e/page-checks.ts';
+import { type Visitor, visitorAt } from '#test/support/gateway/webmail-stage.ts';
+import { softwarePasskey } from '#test/support/node/admin/server/software-passkey.ts';
+import { largeLogo } from '#test/support/node/formats/pdf/large-logo.ts';
 import {
   ADDRESS,
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const PAGE_BYTES_MAX = 75_000;

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { until } from '../../../../support/gateway/until.ts';
-import { type MailboxStage, mailboxStage } from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type MailboxStage, mailboxStage } from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const mailOf = (subject: string, rest: string): string =>
   `From: "Anna Berg" <anna@example.org>\nTo: mia@client.example\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;

@@ -16,14 +16,14 @@ import { serveSession } from '#node/partners/webmail/session/session-server.ts';
 import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import type { Visitor } from '../../../../support/gateway/webmail-stage.ts';
-import { testServer } from '../../../../support/node/partners/webmail/link-stage.ts';
+import type { Visitor } from '#test/support/gateway/webmail-stage.ts';
+import { testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 import {
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
-import { storeFolder } from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
+import { storeFolder } from '#test/support/node/partners/webmail/store-folder.ts';
 
 interface Route {
   readonly method: string;

@@ -8,13 +8,13 @@ import { after, before, describe, it } from 'node:test';
 import { signInOrder } from '#node/partners/webmail/find-mailbox.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { createAccessChanger } from '#node/partners/webmail/recall.ts';
-import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
+import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
 import {
   ADDRESS,
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const SUFFIX = 'f123456789ab';
 const OTHER_PASSWORD = 'red violin under eight lakes';

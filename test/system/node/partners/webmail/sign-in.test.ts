@@ -7,15 +7,15 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { canonicalAddress, deriveMailboxName } from '#node/partners/webmail/front-end/visitor.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
 import {
   ADDRESS,
   CLOCK_LATE_MS,
   type MailboxStage,
   mailboxStage,
   PASSWORD,
-} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+} from '#test/support/node/partners/webmail/mailbox-stage.ts';
 
 const STEP_MS = 30_000;
 const cookieless = { redirect: 'manual' } as const;

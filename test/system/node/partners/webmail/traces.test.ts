@@ -16,16 +16,16 @@ import { createTlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
-import { filledForm } from '../../../../support/gateway/compose-form.ts';
-import { until } from '../../../../support/gateway/until.ts';
-import { type WebmailServer, webmailServer } from '../../../../support/gateway/webmail-server.ts';
-import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
+import { filledForm } from '#test/support/gateway/compose-form.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type WebmailServer, webmailServer } from '#test/support/gateway/webmail-server.ts';
+import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
 import {
   settingsNamed,
   type TestCourier,
   testCourier,
-} from '../../../../support/node/partners/webmail/link-stage.ts';
-import { mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/link-stage.ts';
+import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
 const SOON_MS = 90_000;

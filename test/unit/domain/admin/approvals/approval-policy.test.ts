@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(approvalPolicyDecider);
 const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;

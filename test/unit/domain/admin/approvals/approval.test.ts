@@ -6,7 +6,7 @@ import {
   REQUEST_LIFETIME_MS,
 } from '#domain/admin/approvals/approval.ts';
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(approvalDecider);
 const facts = {

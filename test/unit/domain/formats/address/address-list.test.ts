@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { parseAddressList, parseFrom } from '#domain/formats/address/address-list.ts';
-import { cpuMs } from '../../../../support/cpu-clock.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
 
 const from = (...values: string[]) => parseFrom(values.map((value) => ({ key: 'from', value })));
 const list = (value: string): string[] => {

@@ -16,7 +16,7 @@ import {
   joinText,
   mail,
   parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 /** The part as it would be signed. */
 function prepared(bytes: Buffer, purpose: 'smime' | 'openpgp' = 'smime') {

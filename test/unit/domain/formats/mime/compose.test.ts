@@ -11,13 +11,7 @@ import {
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import {
-  fixture,
-  joinBytes,
-  joinText,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const outer = messageFields(parsed(fixture('outlook-mixed.eml')));
 const signed = mail('Content-Type: text/plain\n\nsigned text\n');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { inspectForTransport, isSevenBit, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { inChunks, joinBytes } from '../../../../support/domain/formats/mime/fixture.ts';
+import { inChunks, joinBytes } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** A simple reference implementation that works on the whole text. */
 function simply(text: string) {

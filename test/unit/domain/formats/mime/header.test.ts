@@ -10,7 +10,7 @@ import {
   structuredField,
   textField,
 } from '#domain/formats/mime/header.ts';
-import { fixture, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 describe('a header', () => {
   const header = parsed(fixture('header-in-pieces.eml')).header;

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { parseWithKnownBody } from '#domain/formats/mime/known-body.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
-import { fixture, fixtureNames, mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const plain = ({ header, children, ...rest }: MimeEntity): unknown => ({
   ...rest,

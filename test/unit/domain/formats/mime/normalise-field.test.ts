@@ -5,7 +5,7 @@ import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
-import { cpuMs } from '../../../../support/cpu-clock.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
 
 const field = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
 const tidied = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));

@@ -5,7 +5,7 @@ import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { repairMessage } from '#domain/formats/mime/repair.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { joinBytes, mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { joinBytes, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** Repairs repeatedly until nothing changes, as the mail pipeline does. */
 function mended(text: string): string {

@@ -6,13 +6,7 @@ import { base64Size, decodeBase64, encodeBase64 } from '#domain/formats/mime/bas
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
-import {
-  fixture,
-  inChunks,
-  joinBytes,
-  joinText,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, inChunks, joinBytes, joinText, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const octets = fc.uint8Array({ maxLength: 700 });
 const pieceBytes = fc.integer({ min: 1, max: 130 });

@@ -5,13 +5,7 @@ import * as fc from 'fast-check';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { DEPTH_MAX, type MimeEntity, PARTS_MAX, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
-import {
-  fixture,
-  fixtureNames,
-  inChunks,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, inChunks, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** `type{children}` with the bodies of the leaves. */
 function shape(bytes: Buffer, entity: MimeEntity): unknown {

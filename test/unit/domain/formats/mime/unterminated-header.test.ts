@@ -1,7 +1,7 @@
 /** Headers without the empty line, and bodies without a header, as scripts generate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** Returns the field names and the body. */
 function read(text: string): [string, string] {

@@ -4,18 +4,9 @@ import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
-import { compressRtf } from '../../../../support/domain/formats/tnef/compress-rtf.ts';
-import {
-  appointment,
-  simpleTnef,
-  unicode,
-  writeTnef,
-} from '../../../../support/domain/formats/tnef/tnef-file.ts';
-import {
-  outlookMail,
-  unpackAndSummarise,
-  winmailPart,
-} from '../../../../support/domain/formats/tnef/unpacked.ts';
+import { compressRtf } from '#test/support/domain/formats/tnef/compress-rtf.ts';
+import { appointment, simpleTnef, unicode, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
+import { outlookMail, unpackAndSummarise, winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 
 const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
 const FILES = [

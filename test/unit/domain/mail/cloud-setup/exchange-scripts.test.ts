@@ -9,8 +9,8 @@ import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import type { ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { powerShellValue } from '#domain/mail/cloud-setup/powershell-value.ts';
-import { exchangeTenant, type Tenant } from '../../../../support/domain/mail/cloud-setup/exchange-tenant.ts';
-import { evaluateExpression, runPowerShell } from '../../../../support/domain/mail/cloud-setup/powershell.ts';
+import { exchangeTenant, type Tenant } from '#test/support/domain/mail/cloud-setup/exchange-tenant.ts';
+import { evaluateExpression, runPowerShell } from '#test/support/domain/mail/cloud-setup/powershell.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
 const SETUP: ExchangeSetup = {

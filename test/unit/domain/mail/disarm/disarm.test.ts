@@ -10,14 +10,8 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { PARTS_MAX, walkEntities } from '#domain/formats/mime/tree.ts';
 import { disarmMessage } from '#domain/mail/disarm/disarm-message.ts';
 import { disarmHtml } from '#domain/mail/disarm/html-disarm.ts';
-import { cpuMs } from '../../../../support/cpu-clock.ts';
-import {
-  fixture,
-  joinBytes,
-  joinText,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
 const body = (html: string): string =>

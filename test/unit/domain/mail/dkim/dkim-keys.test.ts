@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type DkimEvent, type DkimKey, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(dkimDecider);
 const keysOf = (name: string): DkimKey[] => [

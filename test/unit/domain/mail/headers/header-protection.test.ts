@@ -7,13 +7,7 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/headers/header-protection.ts';
 import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
-import {
-  fixture,
-  fixtureNames,
-  joinBytes,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, joinBytes, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const lines = (bytes: Uint8Array): string[] =>
   Buffer.from(bytes)

@@ -5,13 +5,7 @@ import * as fc from 'fast-check';
 import { textField } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain/mail/headers/rewrite.ts';
-import {
-  fixture,
-  fixtureNames,
-  joinBytes,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, joinBytes, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const apply = (bytes: Buffer, edits: HeaderEdit[]): string =>
   joinBytes(applyEdits(toOctets(bytes), parsed(bytes).header, edits)).toString();

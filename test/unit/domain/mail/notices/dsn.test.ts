@@ -9,13 +9,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/notices/dsn.ts';
 import { canAutoReply } from '#domain/mail/notices/notice.ts';
 import { translations } from '#domain/mail/notices/report-texts.ts';
-import {
-  fixture,
-  joinBytes,
-  joinText,
-  mail,
-  parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+import { fixture, joinBytes, joinText, mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const original = parsed(fixture('outlook-mixed.eml')).header;
 const recipient: DsnRecipient = {

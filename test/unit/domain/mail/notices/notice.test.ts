@@ -28,7 +28,7 @@ import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import { findNoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { joinBytes, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { joinBytes, parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 const LINK = 'https://secure.example.org/m/abc?a=1&b=2';
 const LOGO = Buffer.from('a logo');

@@ -16,7 +16,7 @@ import de from '#locales/de/status.json' with { type: 'json' };
 import en from '#locales/en/status.json' with { type: 'json' };
 import fr from '#locales/fr/status.json' with { type: 'json' };
 import nl from '#locales/nl/status.json' with { type: 'json' };
-import { cpuMs } from '../../../../support/cpu-clock.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
 import {
   fixture,
   fixtureNames,
@@ -24,7 +24,7 @@ import {
   joinText,
   mail,
   parsed,
-} from '../../../../support/domain/formats/mime/fixture.ts';
+} from '#test/support/domain/formats/mime/fixture.ts';
 
 const signer = {
   name: 'CN=Jo',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
-import { parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
 
 /** A session key packet, and a packet of encrypted data. */
 const PACKETS = Buffer.from([0xc1, 2, 3, 0, 0xd2, 3, 1, 7, 7]).toString('base64');

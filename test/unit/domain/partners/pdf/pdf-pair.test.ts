@@ -11,7 +11,7 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(pdfPairDecider);
 const secret = { v: 1, subject: 'partner/bob@partner.example', nonce: 'AQI', ciphertext: '_wA' } as const;

@@ -10,7 +10,7 @@ import {
   type TemplateRecord,
   templateDecider,
 } from '#domain/partners/pdf/template-record.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 describe('an invitation to choose a password', () => {
   const { given } = specification(pdfInvitationDecider);

@@ -10,7 +10,7 @@ import {
   type MessageStatusEvent,
   messageStatusDecider,
 } from '#domain/partners/webmail/message-status.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const statusSpec = specification(messageStatusDecider);
 const facts = { recipient: 'mia@client.example', sender: 'alice@example.org', by: 'operator' } as const;

@@ -8,7 +8,7 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(webmailAccountDecider);
 const secret = { v: 1, subject: 'partner/mia@client.example', nonce: 'AQI', ciphertext: '_wA' } as const;

@@ -13,7 +13,7 @@ import {
   type AnchorEvent,
   trustAnchorDecider,
 } from '#domain/pki/certificates/trust-anchor.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const facts: CaDetails = {
   authorityId: 'internal',

@@ -7,7 +7,7 @@ import {
   certificateDecider,
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const monday = 1_000;
 const saturday = 6_000;

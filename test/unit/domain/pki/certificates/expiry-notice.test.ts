@@ -1,7 +1,7 @@
 /** Expiry notices, which mention each item once. */
 import { it } from 'node:test';
 import { expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(expiryNoticeDecider);
 const [first, next] = [

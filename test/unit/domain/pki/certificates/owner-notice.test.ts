@@ -1,7 +1,7 @@
 /** Notices to owners about their certificates, sent once per stage. */
 import { it } from 'node:test';
 import { ownerNoticeDecider, ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(ownerNoticeDecider);
 const early = { owner: 'ann@example.org', thing: 'smime/a', endsAt: 90, days: 30 };

@@ -10,7 +10,7 @@ import {
   partnerKeyDecider,
 } from '#domain/pki/keys/partner-key.ts';
 import { fromRecordedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const secret = toRecordedSecret({
   v: 1,

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keyAssignmentDecider, stripSubaddress } from '#domain/pki/partners/key-assignments.ts';
 import { KeyAssignmentsProjection } from '#projections/key-assignments.ts';
-import { recorded } from '../../../../support/projections/history.ts';
-import { specification } from '../../specification.ts';
+import { recorded } from '#test/support/projections/history.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const target = 'company.example';
 const key = `smime/${'ab'.repeat(32)}`;

@@ -7,7 +7,7 @@ import {
   type PartnerEvent,
   partnerDecider,
 } from '#domain/pki/partners/partner.ts';
-import { specification } from '../../specification.ts';
+import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(partnerDecider);
 const day = 86_400_000;

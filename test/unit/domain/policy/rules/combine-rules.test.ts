@@ -19,7 +19,7 @@ import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
-import { fuzzSeed } from '../../../../support/fault/mutation.ts';
+import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import { compileRules, mail, partner } from '../facts.ts';
 
 const rule = (name: string, when: object, ...actions: object[]) => ({ name, when, passes: [{ actions }] });

@@ -7,7 +7,7 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { changesBetween } from '#node/admin/audit/past-state.ts';
 import { STATE_SECTIONS } from '#projections/gateway-state.ts';
-import { listEventSchemas } from '../../../../support/domain/event-schemas.ts';
+import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
 
 /** Why these events produce no row. They are still in the log, and `sealgate audit diff` lists them with all other events. */
 const NO_STATE = {

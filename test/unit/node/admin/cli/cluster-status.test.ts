@@ -7,13 +7,13 @@ import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import {
   degraded,
   glanceOf,
   pairWithWitness,
-} from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
+} from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { resolveCommand } from '#node/admin/cli/command-line.ts';
 import { parseArguments } from '#node/admin/cli/parse.ts';
 import { TOPICS } from '#node/admin/cli/topics.ts';
-import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const sealgate = cli();
 

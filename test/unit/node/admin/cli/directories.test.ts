@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type DirectorySettings, directorySchema, type HaltReason } from '#domain/users/directories.ts';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const OFFICE = directorySchema.parse({
   name: 'office',

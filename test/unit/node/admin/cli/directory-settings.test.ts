@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const before = directorySchema.parse({
   ...{ name: 'Office', servers: ['ldap://dc1.example.org'], startTls: true },

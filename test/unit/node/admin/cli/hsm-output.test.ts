@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { formatHsmStatus } from '#node/admin/cli/commands/hsm.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
-import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-hsm-words-'));
 const file = join(folder, 'pin');

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toQueuedRow } from '#node/admin/features/mail/queue/queued-messages.ts';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const pageOf = (row: object, silent: string[] = []): object => ({
   rows: [{ ...row, gateway: '' }],

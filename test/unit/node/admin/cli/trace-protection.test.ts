@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { describeProtection } from '#node/admin/cli/commands/trace.ts';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 it('shows how a protected message arrived, and how any other message was sent', () => {
   for (const [encryption, signature, left, text] of [

@@ -1,7 +1,7 @@
 /** Values that the command line rejects before it calls the gateway. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const DELEGATE = 'delegates add a@example.org b@example.org --reason test --until';
 

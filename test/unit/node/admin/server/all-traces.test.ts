@@ -13,7 +13,7 @@ import { listMessages } from '#node/admin/features/mail/messages/messages-router
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import type { TraceResponseSource } from '#node/admin/features/mail/messages/trace-query.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
-import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals, MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
 type Mails = Readonly<Record<string, MailParts>>;
 

@@ -5,8 +5,8 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { listCertificates } from '#node/admin/features/pki/certificates/certificate-list.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { root, userCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+import { root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 const CERTIFICATES = 500;
 const idOf = (n: number): string => n.toString(16).padStart(64, '0');

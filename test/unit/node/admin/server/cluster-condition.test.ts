@@ -11,8 +11,8 @@ import {
   glanceOf,
   pairWithWitness,
   single,
-} from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
+} from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 type Word = 'there' | 'away' | 'unknown';
 

@@ -6,7 +6,11 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { createDrainService } from '#node/admin/features/system/cluster/departures.ts';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { REASON, type RecordedCluster, recordedCluster } from '../../cluster/membership/recorded-cluster.ts';
+import {
+  REASON,
+  type RecordedCluster,
+  recordedCluster,
+} from '#test/unit/node/cluster/membership/recorded-cluster.ts';
 
 const by = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
 const STAYS: DrainState = {

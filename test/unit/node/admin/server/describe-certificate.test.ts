@@ -9,7 +9,7 @@ import {
   makeCertificate,
   NOW,
   root,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const parts = { models: new ReadModels() } as unknown as ServiceDeps;
 const look = (shape: CertificateShape) => previewCertificate(parts, makeCertificate(shape).certificate, NOW);

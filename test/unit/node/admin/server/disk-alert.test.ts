@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
-import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const GB = 1024 ** 3;
 

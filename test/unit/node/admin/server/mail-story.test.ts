@@ -11,7 +11,7 @@ import {
 import { buildTimeline } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
-import { journals, QUARANTINED_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals, QUARANTINED_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const [, quarantined] = journals.protect;
 const [recipient] = quarantined?.recipients ?? [];

@@ -11,7 +11,7 @@ import {
   type TraceRecord,
 } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
-import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals, MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const [ANN, BOB, ARCHIVE] = ['ann@a.example', 'bob@b.example', 'archive@example.org'];
 

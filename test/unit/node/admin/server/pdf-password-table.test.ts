@@ -7,7 +7,7 @@ import {
   parsePasswordTable,
 } from '#node/admin/features/pki/imports/file-table.ts';
 import { parsePdfPasswordTable } from '#node/admin/features/pki/imports/pdf-password-table.ts';
-import { seededRandom } from '../../../../support/fault/seeded-random.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
 
 const read = (text: string): string[] =>
   parsePdfPasswordTable(Buffer.from(text)).map((row) => row.problem || `${row.recipient} ${row.password}`);

@@ -11,7 +11,7 @@ import { describeReasons, reason } from '#domain/policy/reasons.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { replayDecision, type TracedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import { mail, partner } from '../../../domain/policy/facts.ts';
+import { mail, partner } from '#test/unit/domain/policy/facts.ts';
 
 const actions = [{ do: 'encrypt', methods: ['smime'], otherwise: 'hold' }];
 const parsed = parseRuleSet({

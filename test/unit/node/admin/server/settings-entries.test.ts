@@ -10,7 +10,7 @@ import {
   isShareable,
   managingRole,
 } from '#node/platform/config/declared-settings.ts';
-import { adminTexts } from '../../../../support/admin-texts.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
 
 const texts = adminTexts('en');
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { type Checkpoints, readTraceBatches } from '#node/admin/features/mail/messages/trace-batches.ts';
-import { journals } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-batches-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -10,7 +10,7 @@ import {
   readTraceLine,
   type TraceRecord,
 } from '#node/admin/features/mail/messages/trace-records.ts';
-import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals, MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const USERS = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);
 const [FIRST = '', ...OTHERS] = USERS;

@@ -7,7 +7,7 @@ import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/autho
 import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { makeCertificate, NOW } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCertificate, NOW } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const { certificate } = makeCertificate({ name: 'Their CA' });
 

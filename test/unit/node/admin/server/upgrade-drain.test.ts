@@ -23,7 +23,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
 import { UpgradeProjection } from '#projections/upgrade.ts';
-import { recordedCluster } from '../../cluster/membership/recorded-cluster.ts';
+import { recordedCluster } from '#test/unit/node/cluster/membership/recorded-cluster.ts';
 
 const status = {
   status: async () => ({ spool: { waiting: 0 }, queue: { waiting: 0, deferred: 0 }, processes: [] }),

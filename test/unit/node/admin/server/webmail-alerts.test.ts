@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { readWebmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
 import { OUTDATED_SERVER, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
-import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const GB = 1024 ** 3;
 const NOW = Date.UTC(2026, 11, 20);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { OwnLease } from '#node/cluster/membership/member/own-lease.ts';
-import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 
 it('has one holder, is only read while it is held, and is taken over from a non-member', async (t) => {
   const etcd = new FakeQuorum();

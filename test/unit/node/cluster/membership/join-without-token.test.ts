@@ -9,8 +9,8 @@ import { joinRequestSchema } from '#node/cluster/membership/join-protocol.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
-import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
-import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const atMs = Date.UTC(2026, 10, 23);
 const text = (bytes: number): string => randomBytes(bytes).toString('base64url');

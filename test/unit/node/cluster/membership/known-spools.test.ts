@@ -14,7 +14,7 @@ import {
   saveSpoolsFromQuorum,
 } from '#node/cluster/membership/generation/known-spools.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
-import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
 
 const cluster = mkdtempSync(join(tmpdir(), 'sealgate-spools-'));
 after(() => rmSync(cluster, { recursive: true }));

@@ -4,7 +4,7 @@ import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cl
 import type { ClusterCommand, MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog, removeFolder, scratchFolder } from '../../../../support/consensus/scratch-log.ts';
+import { all, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };

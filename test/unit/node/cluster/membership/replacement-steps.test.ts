@@ -13,7 +13,7 @@ import {
   pairWithWitness,
   replacementOf,
   withoutMember,
-} from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
+} from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 
 const cluster = degraded['no-second-copy']; // Three voters, two of which are down. In this test, changes are still possible.
 const threeVoters: ClusterStatus = { ...cluster, warnings: [], progress: [] };

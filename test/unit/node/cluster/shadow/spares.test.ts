@@ -18,7 +18,7 @@ import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
 import { createRetainedOriginals } from '#node/cluster/shadow/owner/retained-originals.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 let folder: string;
 beforeEach(() => {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { DETECTORS, type Detector } from '#domain/policy/content/content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
-import { labelledNumbers } from '../../../../support/labelled-numbers.ts';
+import { labelledNumbers } from '#test/support/labelled-numbers.ts';
 
 const SEED = 4711;
 const SAMPLES_EACH = 500;

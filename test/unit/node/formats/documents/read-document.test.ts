@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { isArchive, sniffMediaType } from '#node/formats/documents/file-type.ts';
-import { compoundFile } from '../../../../support/node/formats/documents/compound-file.ts';
-import { read } from '../../../../support/node/formats/documents/read.ts';
+import { compoundFile } from '#test/support/node/formats/documents/compound-file.ts';
+import { read } from '#test/support/node/formats/documents/read.ts';
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');

@@ -7,8 +7,8 @@ import type { PlacedQuery } from '#domain/policy/content/inspection.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { parsed } from '../../../../support/domain/formats/mime/fixture.ts';
-import { simpleTnef, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
+import { simpleTnef, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   encodedPart,
   file,
@@ -17,7 +17,7 @@ import {
   part,
   text,
   withFiles,
-} from '../../../../support/node/formats/inspection/messages.ts';
+} from '#test/support/node/formats/inspection/messages.ts';
 
 const noProcess: DocumentPort = () => assert.fail('the confined process was asked');
 const ONE = 'PAT-0000001';

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { renderTemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
-import { pdfFixture } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { pdfFixture } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 const NOW = Date.UTC(2026, 10, 28);
 const base = { template: EMPTY_TEMPLATE, language: 'en', domain: 'clinic.example' } as const;

@@ -13,7 +13,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { all, openLog } from '../../../../support/consensus/scratch-log.ts';
+import { all, openLog } from '#test/support/consensus/scratch-log.ts';
 
 describe('the demo partner at the first start', () => {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-first-')));

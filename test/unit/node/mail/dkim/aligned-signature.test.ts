@@ -5,7 +5,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { findAlignedSignature } from '#node/mail/dkim/aligned-signature.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { DKIM_RECORD, withDkim } from '../../../../support/gateway/dkim-sender.ts';
+import { DKIM_RECORD, withDkim } from '#test/support/gateway/dkim-sender.ts';
 
 const DOMAIN = 'lab.partner.example';
 const mailOf = (preamble = ''): string =>

@@ -7,7 +7,7 @@ import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const sender = 'alice@example.org';
 const recipient = 'mia@client.example';

@@ -31,8 +31,8 @@ import {
   type Sample,
   SUBJECT,
   sieveReply,
-} from '../../../../support/node/mail/protect/automatic-messages.ts';
-import { factsAbout } from '../../../../support/node/mail/protect/known-users.ts';
+} from '#test/support/node/mail/protect/automatic-messages.ts';
+import { factsAbout } from '#test/support/node/mail/protect/known-users.ts';
 
 const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
 const HOSPITAL = chosen({ content: ['health'] });

@@ -6,7 +6,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { detachKeyFiles } from '#node/mail/protect/pipeline/rewrite/detach-key-files.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const DAY = 86_400_000;
 const from = 'bob@partner.example';

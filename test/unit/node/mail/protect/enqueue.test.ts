@@ -16,7 +16,7 @@ import { enqueueMessage } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { type SendFolder, sendFolder } from '../../../../support/node/mail/send/running-send.ts';
+import { type SendFolder, sendFolder } from '#test/support/node/mail/send/running-send.ts';
 
 const folders: SendFolder[] = [];
 after(async () => {

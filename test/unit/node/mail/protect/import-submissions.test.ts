@@ -12,7 +12,7 @@ import {
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 it('sends sign-in codes while the log accepts no changes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));

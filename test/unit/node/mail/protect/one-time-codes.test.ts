@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { issueCode, verifyCode, verifyShortPassword } from '#node/mail/protect/codes/one-time-codes.ts';
 import { sendSignInCode, verifySignInCode } from '#node/mail/protect/portal-backend/sign-in-codes.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 function gateway() {
   const pdfKeys = { signInSecret: async () => Buffer.alloc(32, 1) };

@@ -11,13 +11,8 @@ import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { passUnchanged } from '#node/mail/protect/pipeline/enqueue/pass-through.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import {
-  AWAY,
-  BODY,
-  OUTSIDER,
-  sieveReply,
-} from '../../../../support/node/mail/protect/automatic-messages.ts';
-import { factsAbout } from '../../../../support/node/mail/protect/known-users.ts';
+import { AWAY, BODY, OUTSIDER, sieveReply } from '#test/support/node/mail/protect/automatic-messages.ts';
+import { factsAbout } from '#test/support/node/mail/protect/known-users.ts';
 
 type Arguments = Parameters<typeof passUnchanged>;
 

@@ -6,7 +6,7 @@ import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import { createPdfProtector } from '#node/mail/protect/pipeline/protect/pdf.ts';
-import { simpleTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 
 const RECIPIENT = 'bob@example.net';
 

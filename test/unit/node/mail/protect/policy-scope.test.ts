@@ -7,7 +7,7 @@ import { createRuleSetCache } from '#node/mail/protect/pipeline/classify/rule-se
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type PolicyScope, resolvePolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const ruleSetNamed = (name: string): RuleSet => ({
   version: 1,

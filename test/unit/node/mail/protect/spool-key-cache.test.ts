@@ -13,7 +13,7 @@ import {
   openWithSecret,
   sealToPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const pair = newBoxKey();
 const privateKey = boxPrivateKey(pair.privateKey);

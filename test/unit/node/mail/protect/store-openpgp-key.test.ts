@@ -7,7 +7,7 @@ import { createOpenPgpKeyImporter } from '#node/mail/protect/key-learning/store-
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const bob = 'bob@partner.example';
 const facts = (address = bob): PartnerKeyDetails => ({

@@ -14,7 +14,7 @@ import {
   selectBranding,
   siteUrlForHost,
 } from '#node/partners/webmail/protocol/site-branding.ts';
-import { largeLogo } from '../../../../support/node/formats/pdf/large-logo.ts';
+import { largeLogo } from '#test/support/node/formats/pdf/large-logo.ts';
 
 describe('a template', () => {
   function stored(input: object): { schema: number; fields: string[] } {

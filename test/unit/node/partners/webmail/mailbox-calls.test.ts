@@ -10,7 +10,7 @@ import {
   mailNamed,
   octets,
   storeFolder,
-} from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/store-folder.ts';
 
 it('a message is marked as read only once its sender is sure to be notified', async () => {
   const folder = storeFolder();

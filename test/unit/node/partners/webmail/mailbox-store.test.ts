@@ -22,7 +22,7 @@ import {
   octets,
   type StoreFolder,
   storeFolder,
-} from '../../../../support/node/partners/webmail/store-folder.ts';
+} from '#test/support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
 let place: StoreFolder;

@@ -11,7 +11,7 @@ import { createAccessChanger } from '#node/partners/webmail/recall.ts';
 import { type ItemRow, mergeItemRows, removalReason } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
-import { mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
+import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
 const MAILBOX = 'a'.repeat(32);

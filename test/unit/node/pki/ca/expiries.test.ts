@@ -16,8 +16,8 @@ import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded, type TestEvent } from '../../../../support/projections/history.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const DAY = 86_400_000;
 const NOW = 1000 * DAY;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { it } from 'node:test';
 import { toSmimeDomainKey } from '#node/pki/discovery/verify-statement.ts';
-import { makeCertificate, root } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCertificate, root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 it('rejects a domain certificate whose key can only sign, even without a key usage', () => {
   const issuer = root();

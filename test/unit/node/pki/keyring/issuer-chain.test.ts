@@ -5,8 +5,8 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { makeCertificate } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 it('includes the issuer that signed it, not another with the same name', () => {
   const root = makeCertificate({ name: 'Root', ca: true });

@@ -15,7 +15,7 @@ import {
   type OwnTokenPorts,
 } from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const token = { label: 'a', serial: '1', manufacturer: 'SoftHSM project', model: 'v2', firmware: '2.6' };
 const hsm: OwnTokenPorts['hsm'] = {

@@ -7,9 +7,9 @@ import { after, it } from 'node:test';
 import { createCrlCache } from '#node/pki/revocation/crl-cache.ts';
 import { createCrlStore } from '#node/pki/revocation/crl-store.ts';
 import type { FetchResult, GetRequest } from '#node/platform/fetch/port.ts';
-import { root } from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { NO_FOLDER } from '../../../../support/node/pki/revocation/local-validation.ts';
+import { root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts';
 
 const place = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
 after(() => rmSync(place, { recursive: true }));

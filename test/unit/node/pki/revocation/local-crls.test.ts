@@ -20,9 +20,9 @@ import {
   pem,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { type CrlShape, makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { NO_FOLDER } from '../../../../support/node/pki/revocation/local-validation.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { type CrlShape, makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
 after(() => rmSync(folder, { recursive: true }));

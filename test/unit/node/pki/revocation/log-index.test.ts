@@ -4,14 +4,9 @@ import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LogIndex, type SavedLogIndex } from '#node/pki/revocation/log-index.ts';
-import {
-  DAY,
-  NOW,
-  root,
-  userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { makeCrl } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+import { DAY, NOW, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 const PARTNERS = 5_000;
 const ca = root();

@@ -10,19 +10,14 @@ import type { CrlStore, StoredCrl } from '#node/pki/revocation/crl-store.ts';
 import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import type { ExchangeRequest, ExchangeResult, FetchResult } from '#node/platform/fetch/port.ts';
-import {
-  DAY,
-  NOW,
-  root,
-  userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { DAY, NOW, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
-} from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localStatusPorts, NO_FOLDER } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+} from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localStatusPorts, NO_FOLDER } from '#test/support/node/pki/revocation/local-validation.ts';
+import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
 
 const HOUR = 3_600_000;
 const CRL = 'http://ca.example/ca.crl';

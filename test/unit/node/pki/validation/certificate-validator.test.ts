@@ -13,10 +13,10 @@ import {
   makeCertificate,
   root,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const at = Date.now();
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };

@@ -8,9 +8,9 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { distributionPoints } from '../../../../support/node/formats/crypto/x509/build-crl.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { distributionPoints } from '#test/support/node/formats/crypto/x509/build-crl.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 
 const at = Date.now();
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };

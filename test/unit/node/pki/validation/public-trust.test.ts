@@ -18,11 +18,11 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { localValidation } from '../../../../support/node/pki/revocation/local-validation.ts';
-import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { rootStore, toRootList } from '../../../../support/node/pki/root-store.ts';
-import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { aiaExtension } from '#test/support/node/pki/revocation/openssl-responder.ts';
+import { rootStore, toRootList } from '#test/support/node/pki/root-store.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
 const top = root({ name: 'Public Root', ...years });

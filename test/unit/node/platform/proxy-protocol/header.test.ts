@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';
 import { parseProxyHeader } from '#node/platform/proxy-protocol/header.ts';
-import { proxyV1, proxyV2 } from '../../../../support/proxy-header.ts';
+import { proxyV1, proxyV2 } from '#test/support/proxy-header.ts';
 
 const SEEDED = { seed: 33, numRuns: 500 };
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');

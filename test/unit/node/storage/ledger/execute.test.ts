@@ -10,7 +10,7 @@ import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { type MailDomainCommand, mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { execute, RETRIES_MAX } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { all, openLog, removeFolder, scratchFolder } from '../../../../support/consensus/scratch-log.ts';
+import { all, openLog, removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 let folder: string;
 let log: LevelEventLog;

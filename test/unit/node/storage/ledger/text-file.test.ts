@@ -8,7 +8,7 @@ import { after, beforeEach, describe, it } from 'node:test';
 import { createTextStore, openTextFile } from '#node/storage/ledger/text-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { TextStore } from '#projections/text-store.ts';
-import { certificateImported, recorded } from '../../../../support/projections/history.ts';
+import { certificateImported, recorded } from '#test/support/projections/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-texts-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -6,8 +6,8 @@ import type { LogStatus } from '#consensus/event-log.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import { MemberCluster } from '#node/cluster/membership/member/member-cluster.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
-import { until } from '../../../../support/gateway/until.ts';
+import { FakeQuorum } from '#test/support/consensus/fake-quorum.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 60_000;
 const LEASE_MS = 2000;

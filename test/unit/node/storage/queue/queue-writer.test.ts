@@ -9,7 +9,7 @@ import { buildQueueId, parseQueueFileName, queueFileName } from '#node/storage/q
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
-import { newCopy, type SendFolder, sendFolder } from '../../../../support/node/mail/send/running-send.ts';
+import { newCopy, type SendFolder, sendFolder } from '#test/support/node/mail/send/running-send.ts';
 
 let folder: SendFolder;
 beforeEach(() => {

@@ -12,7 +12,7 @@ import { MEMORY_BYTES_MAX } from '#node/storage/spool/incoming-mail.ts';
 import { newSpoolId, parseSpoolFileName } from '#node/storage/spool/spool-id.ts';
 import { createSpoolReader, type SpooledFile } from '#node/storage/spool/spool-reader.ts';
 import { SpoolError, SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
+import { type SpoolFolder, spoolFolder } from '#test/support/node/mail/receive/running-receive.ts';
 
 const HEADER_BYTES = 2000;
 

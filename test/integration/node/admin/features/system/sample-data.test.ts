@@ -13,8 +13,8 @@ import { usersService } from '#node/admin/features/users/users/users-service.ts'
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER_PGP, DEMO_USER } from '#node/mail/demo/demo-material.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
-import { realParts } from '../../../../../support/node/admin/server/real-parts.ts';
-import { SETTINGS } from '../../../../../support/node/pki/ca/scratch-gateway.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 it('removes sample users, keys and CAs, and keeps what an operator added or real mail needs', async () => {
   const { parts, by, stop } = await realParts();

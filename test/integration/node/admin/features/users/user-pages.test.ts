@@ -15,7 +15,7 @@ import {
   externalUsersService,
 } from '#node/admin/features/users/users/external-users-service.ts';
 import { type UserSearch, usersService } from '#node/admin/features/users/users/users-service.ts';
-import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const ALL = { search: '', page: 0, pageRows: 50, state: null };
 let real: RealParts;

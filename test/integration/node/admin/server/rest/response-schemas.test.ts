@@ -13,8 +13,14 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 import { type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
+import { pairWithWitness } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { fakeHost } from '#test/support/node/admin/server/fake-host.ts';
+import {
+  type DescribedClient,
+  describedClient,
+} from '#test/support/node/admin/server/rest/described-client.ts';
+import { type RunningWeb, runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import {
   addLeasKey,
   addPdfPassword,
@@ -30,12 +36,6 @@ import {
 import { addHeldMessage, eventually, HOLD_FOR_OTTO } from '#test/support/node/admin/server/seed-mail.ts';
 import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/est-server.ts';
 import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
-import { pairWithWitness } from '../../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
-import {
-  type DescribedClient,
-  describedClient,
-} from '../../../../../support/node/admin/server/rest/described-client.ts';
-import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 
 const reason = 'a test';
 const address = 'anna@example.org';

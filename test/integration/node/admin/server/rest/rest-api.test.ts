@@ -14,9 +14,9 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { WebServer } from '#node/admin/server/web-server.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { serveServices } from '#test/support/node/admin/server/serve-services.ts';
-import type { RunningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 
 const DAY_MS = 86_400_000;
 let serverA: RunningWeb;

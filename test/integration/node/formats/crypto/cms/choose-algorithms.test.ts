@@ -11,7 +11,7 @@ import {
   chooseScheme,
 } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { PROFILE_CAPABILITIES } from '#node/formats/crypto/cms/sending-profiles.ts';
-import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const rsa = users.person('rsa-2048').certificate;

@@ -23,10 +23,10 @@ import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
-import { cpuMs } from '../../../../../support/cpu-clock.ts';
-import { fuzzCases, fuzzSeed } from '../../../../../support/fault/mutation.ts';
-import { chunkedContent, MAIL, open } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { fuzzCases, fuzzSeed } from '#test/support/fault/mutation.ts';
+import { chunkedContent, MAIL, open } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { type CmsKeyKind, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5652);

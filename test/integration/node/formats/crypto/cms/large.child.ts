@@ -11,7 +11,7 @@ import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { trackGarbage } from '#node/storage/spool/minor-gc.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { createKeySigner } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { createKeySigner } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const [keyFile, certificateFile, sizeText, cipher] = process.argv.slice(2) as [
   string,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const MB = 1024 * 1024;
 /** 20 to 30 MB is typical at any size. Buffering the whole message in any step would exceed this. */

@@ -9,14 +9,8 @@ import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { SendTransport } from '#node/formats/crypto/cms/key-transport.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import {
-  chunkedContent,
-  MAIL,
-  open,
-  read,
-  request,
-} from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { chunkedContent, MAIL, open, read, request } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { type CmsKeyKind, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);

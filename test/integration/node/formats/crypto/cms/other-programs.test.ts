@@ -8,14 +8,8 @@ import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.t
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import {
-  chunkedContent,
-  MAIL,
-  open,
-  read,
-  request,
-} from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { chunkedContent, MAIL, open, read, request } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const alice = users.person('rsa-2048');

@@ -16,14 +16,14 @@ import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-env
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
-import { chunkedContent, MAIL, read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { chunkedContent, MAIL, read } from '#test/support/node/formats/crypto/cms/messages.ts';
 import {
   DAY,
   makeCertificate,
   root,
   type TestCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { keyEventRef, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { keyEventRef, runningKeys } from '#test/support/node/pki/keys/running-keys.ts';
 
 const top = root();
 const KEMS = ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024'] as const;

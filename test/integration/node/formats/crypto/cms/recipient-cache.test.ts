@@ -10,8 +10,8 @@ import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
-import { chunkedContent, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));

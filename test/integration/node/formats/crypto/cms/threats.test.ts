@@ -33,14 +33,8 @@ import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import {
-  chunkedContent,
-  MAIL,
-  open,
-  read,
-  request,
-} from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
+import { chunkedContent, MAIL, open, read, request } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
 
 const users = new CmsUsers();
 writeFileSync(users.path('mail'), MAIL);

@@ -6,7 +6,7 @@ import { decryptAead, encryptAead } from '#node/formats/crypto/openpgp/aead-data
 import { ChunkReader } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
-import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
 const CHUNK = 256 * 1024;

@@ -4,8 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { type Certification, certifyKey } from '#node/formats/crypto/openpgp/certify-key.ts';
 import { splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 let ours: OurSide;
 let gpg: Gnupg;

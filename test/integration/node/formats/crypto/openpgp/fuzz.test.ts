@@ -15,8 +15,8 @@ import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.t
 import { armourKeys, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { chooseSigner, signDetached, signedFrame } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
-import { OurSide, trusted } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
+import { OurSide, trusted } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const CASES = 300;
 const SEED = fuzzSeed(9580);

@@ -6,13 +6,13 @@ import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signCleartext, signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   knownSigners,
   type OurKey,
   OurSide,
   trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+} from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nGr\u00fc\u00dfe from the gateway\r\n');
 

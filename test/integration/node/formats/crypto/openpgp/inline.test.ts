@@ -3,13 +3,9 @@ import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { openInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { signCleartext } from '#node/formats/crypto/openpgp/sign.ts';
-import { cpuMs } from '../../../../../support/cpu-clock.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import {
-  type OurKey,
-  OurSide,
-  trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { type OurKey, OurSide, trusted } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const TEXT = Buffer.from('Hello,\r\n\r\n- a list\r\n-- \r\nFrom the partner  \r\n');
 

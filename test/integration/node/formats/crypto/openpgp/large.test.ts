@@ -16,13 +16,13 @@ import { openOpenPgp, openToScratch } from '#node/formats/crypto/openpgp/open.ts
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   knownSigners,
   type OurKey,
   OurSide,
   trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+} from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from(randomBytes(300_000).toString('base64').replace(/.{76}/g, '$&\r\n'));
 const KEYS = {

@@ -5,13 +5,13 @@ import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   knownSigners,
   type OurKey,
   OurSide,
   trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+} from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nAs it was in 1998\r\n');
 

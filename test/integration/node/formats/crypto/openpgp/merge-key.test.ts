@@ -9,7 +9,7 @@ import { splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { describeKey, type OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const bob = 'bob@partner.example';
 const ED25519 = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];

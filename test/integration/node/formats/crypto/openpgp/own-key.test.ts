@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { encryptKey, generateKey, PacketList, readPrivateKey } from 'openpgp';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { unpadSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
-import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 describe('our own OpenPGP key', () => {
   let ours: OurSide;

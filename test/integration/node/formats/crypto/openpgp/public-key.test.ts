@@ -8,8 +8,8 @@ import { KEY_BYTES_MAX, KEY_SIGNATURES_MAX } from '#node/formats/crypto/openpgp/
 import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { armourKeys, describeKey, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import { cpuMs } from '../../../../../support/cpu-clock.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const HOUR_MS = 3600_000;
 const now = { atMs: Date.now() + 1000, selfSignaturesOnly: false };

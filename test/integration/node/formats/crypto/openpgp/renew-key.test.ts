@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { revokeOpenPgpKey, withExtendedExpiry } from '#node/formats/crypto/openpgp/renew-key.ts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
+import { OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const DAY_MS = 86_400_000;
 let ours: OurSide;

@@ -9,13 +9,13 @@ import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { armourKeys, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { mustRun } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   knownSigners,
   type OurKey,
   OurSide,
   trusted,
-} from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+} from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nHello sequoia\r\n');
 

@@ -16,7 +16,7 @@ import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
 import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
 import { writePkcs12 } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cpuMs } from '../../../../../support/cpu-clock.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-p12-'));
 after(() => rmSync(folder, { recursive: true, force: true }));

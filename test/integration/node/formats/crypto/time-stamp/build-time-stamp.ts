@@ -12,14 +12,14 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { chunkedContent } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { chunkedContent } from '#test/support/node/formats/crypto/cms/messages.ts';
 import {
   type CertificateShape,
   extension,
   makeCertificate,
   softwareSigner,
   type TestCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 /** A time-stamping certificate. */
 export const clockOf = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate => {

@@ -6,9 +6,9 @@ import { after, describe, it } from 'node:test';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readTimeStampResponse, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import { MAIL, read, request } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/users.ts';
-import { opensslTsa, TSA_POLICY } from '../../../../../support/node/formats/crypto/time-stamp/openssl-tsa.ts';
+import { MAIL, read, request } from '#test/support/node/formats/crypto/cms/messages.ts';
+import { CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
+import { opensslTsa, TSA_POLICY } from '#test/support/node/formats/crypto/time-stamp/openssl-tsa.ts';
 
 const clock = opensslTsa();
 after(() => clock.remove());

@@ -35,7 +35,7 @@ import {
   smtpUtf8,
   softwareSigner,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const bound = (shape: CertificateShape): string[] => certificateAddresses(makeCertificate(shape).certificate);
 const named = (...names: readonly DerNode[]): CertificateShape => ({

@@ -9,7 +9,7 @@ import {
   NOW,
   opensslVerdict,
   type TestCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { gpgsmVerdicts } from './gpgsm-verdicts.ts';
 
 export interface Chain {

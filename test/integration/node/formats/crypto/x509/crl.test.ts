@@ -33,12 +33,12 @@ import {
   root,
   softwareSigner,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   LARGE_CRL_ENTRIES,
   manyCrlEntries,
   sampleSerials,
-} from '../../../../../support/node/formats/crypto/x509/large-crl.ts';
+} from '#test/support/node/formats/crypto/x509/large-crl.ts';
 
 const ca = root();
 const alice = userCertificate(ca);

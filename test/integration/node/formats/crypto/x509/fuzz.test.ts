@@ -9,7 +9,7 @@ import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { allowsMailUsage, certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
+import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
 import {
   inFolder,
   intermediateCa,
@@ -19,7 +19,7 @@ import {
   root,
   softwareSigner,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const CASES = 2000;
 const SEED = fuzzSeed(5280);

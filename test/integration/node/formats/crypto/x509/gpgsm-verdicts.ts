@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { inFolder, pem } from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { inFolder, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 interface KnownChain {
   readonly leaf: X509Certificate;

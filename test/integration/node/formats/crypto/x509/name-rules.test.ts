@@ -23,7 +23,7 @@ import {
   root,
   smtpUtf8,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { type Chain, type Row, testChains } from './chain-validators.ts';
 
 const dns = (name: string): DerNode => implicit(2, ia5String(name));

@@ -26,7 +26,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { type Chain, type Row, testChains } from './chain-validators.ts';
 
 const [GOLD, SILVER] = ['1.2.3.1', '1.2.3.2'];

@@ -6,7 +6,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { MailUsage } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import { cpuMs } from '../../../../../support/cpu-clock.ts';
+import { cpuMs } from '#test/support/cpu-clock.ts';
 import {
   DAY,
   intermediateCa,
@@ -16,7 +16,7 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 interface Ask {
   readonly usage?: MailUsage | null;

@@ -14,7 +14,7 @@ import {
   opensslVerdict,
   root,
   type TestCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const top = root();
 const usage = (critical: boolean, ...types: readonly string[]) =>

@@ -14,7 +14,7 @@ import {
 import { createKeyProvisioner } from '#node/pki/keyring/provision-keys.ts';
 import { ensureSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { CutPair } from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
+import type { CutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 
 export type Side = 'voter' | 'standby';
 

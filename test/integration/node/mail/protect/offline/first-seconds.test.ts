@@ -7,11 +7,7 @@ import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.t
 import { retryUntilOffline } from '#node/mail/protect/requests/await-offline.ts';
 import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { boxPrivateKey, newBoxKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
-import {
-  type CutPair,
-  cutPair,
-  LIMIT_MS,
-} from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
+import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { SENDER } from './both-sides.ts';
 
 let pair: CutPair;

@@ -17,11 +17,7 @@ import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { JOURNAL_BYTES_MAX } from '#node/storage/ledger/offline-port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
-import {
-  type CutPair,
-  cutPair,
-  LIMIT_MS,
-} from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
+import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 let pair: CutPair;

@@ -7,8 +7,8 @@ import { after, before, describe, it } from 'node:test';
 import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { seededRandom } from '../../../../../support/fault/seeded-random.ts';
-import { type CutPair, cutPair } from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
+import { type CutPair, cutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 const SEEDS = Number(process.env.SEALGATE_SEEDS ?? 3);

@@ -36,8 +36,8 @@ import {
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { seededRandom } from '../../../../../support/fault/seeded-random.ts';
-import { type CutPair, cutPair } from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
+import { type CutPair, cutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
 const queueKey = boxPrivateKey(newBoxKey().privateKey);

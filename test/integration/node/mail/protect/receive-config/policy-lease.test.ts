@@ -12,7 +12,7 @@ import type { LogStatus } from '#consensus/event-log.ts';
 import { servePolicyLease } from '#node/mail/protect/receive-config/policy-lease.ts';
 import { readValue } from '#node/platform/ipc/value-socket.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import { until } from '../../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 process.env.SEALGATE_LOG_LEVEL = 'silent';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-policy-until-'));

@@ -6,8 +6,8 @@ import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
 import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
 import { DialError, type Source } from '#node/mail/smtp-client/dial-host.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import { type NextHop, nextHop } from '../../../../../support/node/mail/send/next-hop.ts';
-import { soon } from '../../../../../support/node/mail/send/running-send.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { soon } from '#test/support/node/mail/send/running-send.ts';
 
 const hops: NextHop[] = [];
 afterEach(async () => {

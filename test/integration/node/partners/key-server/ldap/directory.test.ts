@@ -3,19 +3,19 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { Client } from 'ldapts';
-import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   type ProgramResult,
   type RunningDirectory,
   runningDirectory,
   runProgram,
-} from '../../../../../support/node/partners/key-server/ldap/running-directory.ts';
+} from '#test/support/node/partners/key-server/ldap/running-directory.ts';
 import {
   ALICE,
   BERT,
   type PublishedUsers,
   publishedUsers,
-} from '../../../../../support/node/partners/key-server/published-users.ts';
+} from '#test/support/node/partners/key-server/published-users.ts';
 
 let users: PublishedUsers;
 let directory: RunningDirectory;

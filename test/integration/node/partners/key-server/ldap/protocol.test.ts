@@ -19,11 +19,11 @@ import { peekMessageSize, readMessage } from '#node/partners/key-server/ldap/mes
 import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { START_TLS } from '#node/partners/key-server/ldap/server-entries.ts';
 import type { PublicKeysPort, PublishedUser } from '#node/partners/key-server/lookup/port.ts';
-import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
+import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
 import {
   type RunningDirectory,
   runningDirectory,
-} from '../../../../../support/node/partners/key-server/ldap/running-directory.ts';
+} from '#test/support/node/partners/key-server/ldap/running-directory.ts';
 
 const ALICE: PublishedUser = {
   address: 'alice@example.org',

@@ -9,7 +9,7 @@ import {
   type RunningKeys,
   recordKey,
   runningKeys,
-} from '../../../pki/keys/running-keys.ts';
+} from '#test/support/node/pki/keys/running-keys.ts';
 
 export interface OurKey extends OwnKey {
   readonly fingerprint: string;

@@ -15,8 +15,8 @@ import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { realParts } from '../../../admin/server/real-parts.ts';
-import { SETTINGS } from '../../../pki/ca/scratch-gateway.ts';
+import { realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 export const LIMIT_MS = 72 * 3_600_000;
 

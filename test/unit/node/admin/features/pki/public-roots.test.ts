@@ -25,10 +25,10 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { ccadbReport, ccadbTlsReport } from '../../../../../support/node/pki/root-lists.ts';
-import { rootStore, toRootList } from '../../../../../support/node/pki/root-store.ts';
-import { recorded, type TestEvent } from '../../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { ccadbReport, ccadbTlsReport } from '#test/support/node/pki/root-lists.ts';
+import { rootStore, toRootList } from '#test/support/node/pki/root-store.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
 /** Oldest first. */
 const ROOTS = Array.from({ length: 11 }, (_, i) =>

@@ -4,14 +4,14 @@ import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { seededRandom } from '../../../../../support/fault/seeded-random.ts';
+import { seededRandom } from '#test/support/fault/seeded-random.ts';
 import {
   pem,
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { ccadbReport } from '#test/support/node/pki/root-lists.ts';
 
 const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [
   TestCertificate,

@@ -9,7 +9,7 @@ import pino from 'pino';
 import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import { createFencePublisher, readBootId } from '#node/cluster/shadow/protocol/fence-file.ts';
 import type { Verdict } from '#node/cluster/shadow/protocol/local-protocol.ts';
-import { until } from '../../../../../support/gateway/until.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 it('checks again before a later attempt, as long as the fence is closed', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));

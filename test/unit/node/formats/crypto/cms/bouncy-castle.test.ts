@@ -10,7 +10,7 @@ import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { parseAndValidateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
-import { read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { read } from '#test/support/node/formats/crypto/cms/messages.ts';
 
 const file = (name: string): Buffer => readFileSync(`test/support/fixtures/post-quantum/${name}`);
 const TEXT = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';

@@ -7,8 +7,8 @@ import { octetString, oid, printableString, sequence, set } from '#node/formats/
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { createTransaction, readCertRep, SCEP_OID } from '#node/formats/crypto/scep/pki-message.ts';
-import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
-import { NOW, root } from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
+import { NOW, root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 it('a damaged CertRep is invalid, or says exactly what the CA signed', async () => {
   const { certificate, key } = root();

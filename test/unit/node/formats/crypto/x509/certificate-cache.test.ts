@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { root } from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 describe('the certificates of a thousand recipients', () => {
   it('are parsed once for two messages', () => {

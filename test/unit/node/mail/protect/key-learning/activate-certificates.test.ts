@@ -21,9 +21,9 @@ import {
   reencoded,
   root,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { localValidation } from '../../../../../support/node/pki/revocation/local-validation.ts';
-import { recorded } from '../../../../../support/projections/history.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
 
 const at = Date.now();
 const address = 'bob@partner.example';

@@ -18,8 +18,8 @@ import {
   root,
   type TestCertificate,
   userCertificate,
-} from '../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { localValidation } from '../../../../../support/node/pki/revocation/local-validation.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
 
 const at = Date.now();
 const bob = 'bob@partner.example';

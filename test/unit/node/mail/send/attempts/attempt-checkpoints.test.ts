@@ -6,7 +6,7 @@ import { newAttempt, recordResult } from '#node/mail/send/attempts/attempt.ts';
 import { attemptCheckpoints } from '#node/mail/send/attempts/attempt-checkpoints.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
-import { newCopy } from '../../../../../support/node/mail/send/running-send.ts';
+import { newCopy } from '#test/support/node/mail/send/running-send.ts';
 
 describe('replies that arrive while a checkpoint is being written', () => {
   it('share the next checkpoint, and wait for it', async () => {

@@ -31,8 +31,8 @@ import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import { makeCertificate } from '../../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const RIGHTS = { roles: ['administrator'], permissions: [], organisation: null } as const;
 const ALL = ACCESS_RULES.allowedProcedures(RIGHTS);

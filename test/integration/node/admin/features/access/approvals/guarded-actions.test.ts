@@ -20,7 +20,7 @@ import {
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const HOUR_MS = 3_600_000;
 const NEEDED = { code: 'needs-consent' };

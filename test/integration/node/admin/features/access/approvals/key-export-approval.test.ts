@@ -22,7 +22,7 @@ import {
 } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const PASSWORD = 'export password';
 const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;

@@ -17,7 +17,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const ALICE = 'alice@example.org';
 const PASSWORD = 'old mail, new laptop';

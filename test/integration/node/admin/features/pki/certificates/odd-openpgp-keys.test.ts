@@ -5,8 +5,8 @@ import { generateKey } from 'openpgp';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const DAY_MS = 86_400_000;
 const SIGNS = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Key-Usage: sign'];

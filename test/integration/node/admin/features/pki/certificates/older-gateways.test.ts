@@ -6,11 +6,7 @@ import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-open
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import {
-  meta,
-  type ScratchGateway,
-  scratchGateway,
-} from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
+import { meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const ALICE = { address: 'alice@example.org', name: 'Alice', language: 'en' } as const;
 const DAY_MS = 86_400_000;

@@ -8,8 +8,8 @@ import { after, before, describe, it } from 'node:test';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 
 const ALICE = 'alice@example.org';
 const PAUL = 'paul@example.org';

@@ -9,7 +9,7 @@ import { type Endpoint, probe } from '#node/admin/features/system/drill/probe.ts
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import { followRunLevel, readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const TIMING = { intervalMs: 10, requiredResponses: 4, limitMs: 1500 };
 

@@ -7,10 +7,10 @@ import { it } from 'node:test';
 import { pino } from 'pino';
 import { generateHaproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
-import { freePort } from '../../../../../../support/free-port.ts';
-import { until } from '../../../../../../support/gateway/until.ts';
-import { runHaproxy } from '../../../../../../support/haproxy.ts';
-import { gatewayOf } from '../../../../../../support/node/admin/server/fake-cluster/fake-endpoints.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { runHaproxy } from '#test/support/haproxy.ts';
+import { gatewayOf } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
 
 const HOST = '127.0.0.1';
 const REQUEST = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';

@@ -11,7 +11,7 @@ import {
 } from '#node/admin/features/system/host/host-power.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import { endPowerDrain, readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 /** The first member is this gateway. A trailing `!` marks one that is down. */
 const cluster = (roles: string) => ({

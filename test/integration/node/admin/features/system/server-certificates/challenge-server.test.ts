@@ -16,7 +16,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { freePort } from '../../../../../../support/free-port.ts';
+import { freePort } from '#test/support/free-port.ts';
 
 const log = pino({ level: 'silent' });
 const address = '127.0.0.1';

@@ -4,8 +4,8 @@ import { it } from 'node:test';
 import { createSecureContext } from 'node:tls';
 import { probeServer } from '#node/admin/features/system/setup/probe-server.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { nextHop } from '../../../../../../support/node/mail/send/next-hop.ts';
-import { testCa } from '../../../../../../support/node/mail/send/test-ca.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
+import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
 it('reports an untrusted certificate without advice about Node.js', async (test) => {
   const ca = testCa();

@@ -24,8 +24,8 @@ import {
   type CloudReply,
   cloudDirectoryServer,
   TENANT,
-} from '../../../../../../support/node/admin/features/users/cloud-directory-server.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+} from '#test/support/node/admin/features/users/cloud-directory-server.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -29,17 +29,17 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type OpensslPartner, opensslPartner } from '../../../../../../support/gateway/openssl.ts';
-import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
-import { readByPython } from '../../../../../../support/mail-reader.ts';
+import { type SendingStage, sendingStage } from '#test/integration/node/mail/protect/sending-stage.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 import {
   type CertificateShape,
   DAY,
   makeCertificate,
   root,
-} from '../../../../../../support/node/formats/crypto/x509/build-certificate.ts';
-import { meta } from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
-import { type SendingStage, sendingStage } from '../../../../mail/protect/sending-stage.ts';
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const bob = 'bob@partner.example';
 const nina = 'nina@example.org';

@@ -14,9 +14,9 @@ import { perform } from '#node/admin/server/api/service-deps.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
-import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
-import { runWith } from '../../../../../../support/node/admin/cli/run-with.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
 let slapd: Slapd;

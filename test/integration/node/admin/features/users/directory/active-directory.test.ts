@@ -37,13 +37,9 @@ import type {
   DirectorySearch,
   FetchPort,
 } from '#node/platform/fetch/port.ts';
-import { AD_ADMIN, AD_BASE, type Samba, startSamba } from '../../../../../../support/gateway/samba.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import {
-  DAY,
-  root,
-  userCertificate,
-} from '../../../../../../support/node/formats/crypto/x509/build-certificate.ts';
+import { AD_ADMIN, AD_BASE, type Samba, startSamba } from '#test/support/gateway/samba.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { DAY, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const STAFF = `OU=Staff,${AD_BASE}`;
 const MEMBERS = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.

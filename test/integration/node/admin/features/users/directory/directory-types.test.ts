@@ -15,8 +15,8 @@ import { createDirectoryCache } from '#node/mail/protect/directory/directory-cac
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
-import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '../../../../../../support/gateway/slapd.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
 let directory: DirectoryService;

@@ -7,7 +7,7 @@ import { directoryService } from '#node/admin/features/users/directory/directory
 import { importFile } from '#node/admin/features/users/directory/import-file.ts';
 import { toEnrolledEntries } from '#node/admin/features/users/users/import-rows.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
 before(async () => {

@@ -7,7 +7,7 @@ import {
   buildMailServerSettings,
   sharedTlsName,
 } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
-import { gatewayOf } from '../../../../../../support/node/admin/server/fake-cluster/fake-endpoints.ts';
+import { gatewayOf } from '#test/support/node/admin/server/fake-cluster/fake-endpoints.ts';
 
 const PAIR = [gatewayOf(1), gatewayOf(2)];
 const withListeners = (n: number, ...listeners: object[]) => gatewayOf(n, { receive: { listeners } });

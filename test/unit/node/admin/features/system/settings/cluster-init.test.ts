@@ -12,8 +12,8 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { writeSettings } from '#node/platform/config/edit-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { runWith } from '../../../../../../support/node/admin/cli/run-with.ts';
-import { memoryLedger } from '../../../../../../support/node/pki/keys/running-keys.ts';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-init-'));
 after(() => rmSync(root, { recursive: true }));

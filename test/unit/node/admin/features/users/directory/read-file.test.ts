@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { isAddress } from '#domain/users/aliases.ts';
 import type { ListFile } from '#node/admin/features/users/directory/import-types.ts';
 import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
-import { buildSheet, buildWorkbook, buildZip } from '../../../../../../support/node/admin/workbook.ts';
+import { buildSheet, buildWorkbook, buildZip } from '#test/support/node/admin/workbook.ts';
 
 const read = (content: string | Buffer, choices: Partial<ListFile> = {}) =>
   parseListFile(
