@@ -187,9 +187,19 @@ class Group {
     const version = this.#versions.get(newEvent.stream)! + 1;
     const { id, stream, kind, schema, atMs, actor, reason, payload } = newEvent; // Listed explicitly so that no other property is stored.
     const unsigned = {
-      ...{ id, stream, kind, schema, atMs, actor, reason, payload },
-      ...{ position, version, generation: this.#head.generation },
-      ...{ node: this.#signer.node, prev: this.#hash },
+      id,
+      stream,
+      kind,
+      schema,
+      atMs,
+      actor,
+      reason,
+      payload,
+      position,
+      version,
+      generation: this.#head.generation,
+      node: this.#signer.node,
+      prev: this.#hash,
     };
     const canonical = encodeCanonical(unsigned);
     const hash = sha256Digest(canonical);

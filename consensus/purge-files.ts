@@ -23,7 +23,8 @@ export async function exchangeDatabases(folder: string): Promise<void> {
 
 /** Must run before the database is opened. */
 export async function undoPartialExchange(folder: string): Promise<void> {
-  const [live, old] = [join(folder, 'log'), join(folder, PURGE_FOLDER, 'old')];
+  const live = join(folder, 'log');
+  const old = join(folder, PURGE_FOLDER, 'old');
   if (!existsSync(live) && existsSync(old)) await rename(old, live);
 }
 

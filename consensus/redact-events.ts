@@ -145,7 +145,8 @@ async function validateRenames(
 /** One group per append. A renamed stream is never split. */
 function splitIntoGroups(planned: readonly PlannedRedaction[]): PlannedRedaction[][] {
   const groups: PlannedRedaction[][] = [];
-  let [rewritten, recorded] = [Number.POSITIVE_INFINITY, 0];
+  let rewritten = Number.POSITIVE_INFINITY;
+  let recorded = 0;
   const units = Map.groupBy(planned, ({ from, to, redaction }) => (from === to ? redaction.position : from));
   for (const unit of units.values()) {
     if (rewritten >= REWRITTEN_BYTES || recorded >= EVENT_BYTES) {

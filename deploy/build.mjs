@@ -62,13 +62,22 @@ const { dependencies, optionalDependencies } = JSON.parse(readFileSync(join(ROOT
 const BUNDLED_PACKAGES = [
   // Used for input validation, settings, logging and caching. Unbundled, they load in full: 8 MB per process, 6 MB of
   // it `zod` locales.
-  ...['zod', 'yaml', 'pino', 'lru-cache'],
+  'zod',
+  'yaml',
+  'pino',
+  'lru-cache',
   // With their dependencies these are 400 files, which `web` would resolve one by one.
-  ...['fastify', '@fastify/static', 'prom-client', '@trpc/server'],
+  'fastify',
+  '@fastify/static',
+  'prom-client',
+  '@trpc/server',
   // Every CLI command loads these. Unbundled, the client also loads all of `@trpc/server`.
-  ...['commander', '@trpc/client'],
+  'commander',
+  '@trpc/client',
   // `web` loads these at start-up and uses a small part of each.
-  ...['diff', 'csv-parse', 'htmlparser2'],
+  'diff',
+  'csv-parse',
+  'htmlparser2',
 ];
 const packages = Object.keys({ ...dependencies, ...optionalDependencies })
   .filter((name) => !BUNDLED_PACKAGES.includes(name))

@@ -25,7 +25,8 @@ class PackedStrings {
 
   /** Returns the row's offset. */
   add(fingerprints: readonly string[], others: readonly string[]): number {
-    const [first, second] = [fingerprints.join(''), others.join('')];
+    const first = fingerprints.join('');
+    const second = others.join('');
     const isHex = fingerprints.every((item) => HEX.test(item));
     const firstBytes = isHex ? first.length / 2 : Buffer.byteLength(first);
     const secondBytes = Buffer.byteLength(second);

@@ -188,7 +188,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     readonly entries: readonly ListEntry[];
     readonly groups: readonly string[];
   } {
-    const [{ also }, groups] = [this.#getIndex(), this.#groupNames()];
+    const { also } = this.#getIndex();
+    const groups = this.#groupNames();
     const named = addresses
       .map(entryKey)
       .flatMap((key) => [key, ...also.get(key), ...this.#renamedFrom(key)]);

@@ -350,7 +350,10 @@ const backupAndClusterRows = ({ backups, gateways }: ReadModels): StateRow[] => 
     if (cluster.status === 'single') return [];
     const { generation, external, departure, renewal } = cluster;
     return {
-      ...{ id: 'cluster', generation, external, departure },
+      id: 'cluster',
+      generation,
+      external,
+      departure,
       renewal: renewal && { step: renewal.step, taken: renewal.taken },
       divergences: gateways.divergences.length,
       removedKeyIsKnown: gateways.removedKeyIsKnown,

@@ -141,7 +141,8 @@ export class SignInProjection extends StateProjection<SignInState> {
 
   /** Null unless checks are on and the grant is from the current provider, client and link. */
   getGrant(operator: string): ProviderAccount['grant'] {
-    const [{ grant }, { provider }] = [this.getProviderAccount(operator), this.settings];
+    const { grant } = this.getProviderAccount(operator);
+    const { provider } = this.settings;
     if (!grant || !provider?.checkAccounts) return null;
     const isForProvider = grant.issuer === provider.issuer && grant.clientId === provider.clientId;
     return isForProvider && grant.subject === this.getSubject(operator) ? grant : null;

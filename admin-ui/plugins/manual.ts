@@ -52,7 +52,8 @@ function renderPage(path: string, linked: Set<string>): string {
         return `<h${depth} id="${id}">${html}</h${depth}>\n`;
       },
       link({ href, tokens }) {
-        const [url, label] = [resolveUrl(href), this.parser.parseInline(tokens)];
+        const url = resolveUrl(href);
+        const label = this.parser.parseInline(tokens);
         if (url === null) return label;
         const download = /^\/.*\.txt$/.test(url) ? ` download="${escapeHtml(posix.basename(href))}"` : '';
         return `<a href="${url}"${download}>${label}</a>`;

@@ -65,9 +65,13 @@ async function* bufferUntilRedacted(records: AsyncIterable<Uint8Array>): AsyncGe
  */
 export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuorum): Promise<void> {
   const { local, clusterId, signer, keys } = ports;
-  const [clock, timing] = [SYSTEM_CLOCK, REPLICATION_TIMING];
+  const clock = SYSTEM_CLOCK;
+  const timing = REPLICATION_TIMING;
   const replica = new Replica({
-    ...{ ...ports, quorum, clock, timing },
+    ...ports,
+    quorum,
+    clock,
+    timing,
     store: levelReplicaStore(local.files),
     peers: { segments: noSegments },
     verify: (event) => verifySignature(event, keys),
@@ -76,8 +80,14 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     random: Math.random,
   });
   const mirror = new VaultMirror({
-    ...{ quorum, clusterId, signer, keys, clock, store: local.files },
-    ...{ local: new VaultSpace(local.files), timeoutMs: timing.txnTimeoutMs },
+    quorum,
+    clusterId,
+    signer,
+    keys,
+    clock,
+    store: local.files,
+    local: new VaultSpace(local.files),
+    timeoutMs: timing.txnTimeoutMs,
   });
   try {
     await replica.start();

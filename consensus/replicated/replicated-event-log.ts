@@ -77,7 +77,11 @@ export class ReplicatedEventLog extends LevelLog {
     this.#clock = clock;
     this.#mode = options.mode;
     this.#sharedCheckpoints = new SharedCheckpoints({
-      ...{ quorum, clusterId, signer, keys, timeoutMs },
+      quorum,
+      clusterId,
+      signer,
+      keys,
+      timeoutMs,
       intervalEvents: timing.checkpointEvents,
     });
     const onStored = (events: readonly StoredEvent[]): void => {
@@ -87,7 +91,12 @@ export class ReplicatedEventLog extends LevelLog {
       void this.#sharedCheckpoints.write();
     };
     this.#replica = new Replica({
-      ...{ quorum, clusterId, signer, clock, timing, onStored },
+      quorum,
+      clusterId,
+      signer,
+      clock,
+      timing,
+      onStored,
       peers: options.peers,
       store: levelReplicaStore(store),
       generation: Math.max(options.generation ?? 1, store.state.generation),

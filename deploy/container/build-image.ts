@@ -56,7 +56,8 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
   if (options.debian === undefined) buildDebianLayer(debian);
   const scratch = mkdtempSync(join(ROOT, '.build/container-'));
   try {
-    const [tree, upperLayer] = [join(scratch, 'tree'), join(scratch, 'sealgate.tar')];
+    const tree = join(scratch, 'tree');
+    const upperLayer = join(scratch, 'sealgate.tar');
     mkdirSync(tree);
     await populateSealgateTree(tree, packageFile, etcd[0]);
     const sbom = buildImageSbom(tree, debian, extraComponents, join(scratch, 'debian'));
@@ -66,7 +67,9 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     const tag = source.version.replaceAll(/[+~]/g, '-');
     const layout = join(out, 'layout');
     const digest = writeLayout(layout, {
-      ...{ tag, architecture, created },
+      tag,
+      architecture,
+      created,
       layers: [
         { file: debian, createdBy: `mmdebstrap ${SUITE}` },
         { file: upperLayer, createdBy: `sealgate ${source.version}` },
@@ -82,11 +85,14 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     });
     const archive = join(out, `sealgate_${source.version}_${architecture}.tar`);
     writeArchive(layout, tag, archive);
-    const [sbomFile, compose] = [`${archive}.cdx.json`, join(out, 'compose.yaml')];
+    const sbomFile = `${archive}.cdx.json`;
+    const compose = join(out, 'compose.yaml');
     writeFileSync(sbomFile, sbom);
     copyFileSync(join(import.meta.dirname, 'compose.yaml'), compose);
     writeProvenance([archive, sbomFile, compose], {
-      ...{ kind: 'container-image', source, parameters: { suite: SUITE, quick: options.quick ?? false } },
+      kind: 'container-image',
+      source,
+      parameters: { suite: SUITE, quick: options.quick ?? false },
       inputs: [packageFile, debian, ...etcd],
       tools: toolVersions('mmdebstrap', 'umoci', 'skopeo', 'tar'),
     });

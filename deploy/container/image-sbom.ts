@@ -24,7 +24,11 @@ export function describeCustomEtcd(program: string): Component {
   const version = formatEtcdVersion(parsed);
   const purl = `pkg:generic/etcd@${version}`;
   return {
-    ...{ 'bom-ref': purl, type: 'application', name: 'etcd', version, purl },
+    'bom-ref': purl,
+    type: 'application',
+    name: 'etcd',
+    version,
+    purl,
     licenses: [{ license: { id: 'Apache-2.0' } }],
     hashes: [{ alg: 'SHA-256', content: sha256File(program) }],
     properties: [{ name: 'sealgate:path', value: '/usr/bin/etcd' }],

@@ -90,8 +90,12 @@ export function writeLayout(
   );
   run(
     'umoci',
-    ...['config', image, '--no-history', `--created=${created}`],
-    ...['--os=linux', `--architecture=${architecture}`],
+    'config',
+    image,
+    '--no-history',
+    `--created=${created}`,
+    '--os=linux',
+    `--architecture=${architecture}`,
     ...Object.entries({ ...CONFIGURATION, label: annotations }).flatMap(([key, values]) =>
       values.map((value) => `--config.${key}=${value}`),
     ),
@@ -105,6 +109,7 @@ export function writeLayout(
 /** Uses Docker's format, because Podman ignores the health check in an OCI archive. */
 export function writeArchive(layout: string, tag: string, file: string): void {
   rmSync(file, { force: true });
-  const [from, to] = [`oci:${layout}:${tag}`, `docker-archive:${file}:${NAME}:${tag}`];
+  const from = `oci:${layout}:${tag}`;
+  const to = `docker-archive:${file}:${NAME}:${tag}`;
   run('skopeo', '--insecure-policy', 'copy', `--additional-tag=${NAME}:latest`, from, to);
 }

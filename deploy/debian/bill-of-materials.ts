@@ -58,20 +58,31 @@ const toLicence = (spdx: string): Licence =>
 export function buildSbom(parts: readonly ThirdPartyPart[], direct: readonly string[], source: Source): Sbom {
   const purl = `pkg:deb/sealgate/sealgate@${encodeURIComponent(source.version)}`;
   const component: Component = {
-    ...{ 'bom-ref': purl, type: 'application', name: 'sealgate', version: source.version, purl },
+    'bom-ref': purl,
+    type: 'application',
+    name: 'sealgate',
+    version: source.version,
+    purl,
     licenses: [toLicence('Apache-2.0')],
     properties: [{ name: 'sealgate:commit', value: source.commit }],
   };
   const components = parts.map(
     ({ ref, type, name, version, purl, licence, paths, sha512, sha256 }): Component => ({
-      ...{ 'bom-ref': ref, type, name, version, purl, licenses: [toLicence(licence)] },
+      'bom-ref': ref,
+      type,
+      name,
+      version,
+      purl,
+      licenses: [toLicence(licence)],
       ...(sha512 && { hashes: [{ alg: 'SHA-512', content: sha512 }] }),
       ...(sha256 && { hashes: [{ alg: 'SHA-256', content: sha256 }] }),
       properties: paths.map((path) => ({ name: 'sealgate:path', value: `/usr/lib/sealgate/${path}` })),
     }),
   );
   return {
-    ...{ bomFormat: 'CycloneDX', specVersion: '1.6', version: 1 },
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    version: 1,
     metadata: { timestamp: new Date(source.seconds * 1000).toISOString(), component },
     components,
     dependencies: [
@@ -101,7 +112,8 @@ export function withDebianPackages(
     .map((paragraph) => (name: string) => new RegExp(`^${name}: (.*)$`, 'm').exec(paragraph)?.[1] ?? '')
     .filter((field) => / installed$/.test(field('Status')) && field('Package') !== 'sealgate')
     .map((field): Component => {
-      const [name, version] = [field('Package'), field('Version')];
+      const name = field('Package');
+      const version = field('Version');
       const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${field('Architecture')}`;
       const licenses = debianLicences(image.root, name).map((licence) => ({ license: { name: licence } }));
       const properties = [{ name: 'sealgate:debian-source', value: field('Source') || name }];

@@ -89,7 +89,11 @@ export function findComponents(
       throw new Error(`${folder} is ${installedVersion}, and the lockfile says ${version}`);
     const existing = parts.get(ref);
     parts.set(ref, {
-      ...{ ref, purl: ref, name: packageName(folder), version, licence },
+      ref,
+      purl: ref,
+      name: packageName(folder),
+      version,
+      licence,
       type: packageName(folder).startsWith('@fontsource/') ? 'data' : 'library',
       text: readLicenceText(join(root, folder), licence),
       sha512: Buffer.from(/sha512-(\S+)/.exec(integrity)?.[1] ?? '', 'base64').toString('hex'),

@@ -54,7 +54,8 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   const image = join(out, `sealgate_${version}_amd64.raw`);
   const scratch = mkdtempSync(join(out, 'scratch-'));
   try {
-    const [tree, file] = [join(scratch, 'tree'), join(scratch, 'disk.raw')];
+    const tree = join(scratch, 'tree');
+    const file = join(scratch, 'disk.raw');
     await buildRootTree(tree, { base, debianPackage: deb, identifiers, seconds });
     const sbom = buildImageSbom(tree);
     writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);

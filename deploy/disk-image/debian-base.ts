@@ -7,16 +7,42 @@ import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
 const PACKAGES = [
   // For booting with BIOS and UEFI, including Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
-  ...['linux-image-amd64', 'initramfs-tools', 'zstd'],
-  ...['grub-cloud-amd64', 'grub-efi-amd64-signed', 'shim-signed'],
+  'linux-image-amd64',
+  'initramfs-tools',
+  'zstd',
+  'grub-cloud-amd64',
+  'grub-efi-amd64-signed',
+  'shim-signed',
   // The base system.
-  ...['systemd', 'systemd-sysv', 'systemd-repart', 'udev', 'dbus', 'libpam-systemd'],
-  ...['e2fsprogs', 'dosfstools'],
-  ...['systemd-resolved', 'systemd-timesyncd', 'iproute2', 'netbase', 'ca-certificates', 'tzdata'],
+  'systemd',
+  'systemd-sysv',
+  'systemd-repart',
+  'udev',
+  'dbus',
+  'libpam-systemd',
+  'e2fsprogs',
+  'dosfstools',
+  'systemd-resolved',
+  'systemd-timesyncd',
+  'iproute2',
+  'netbase',
+  'ca-certificates',
+  'tzdata',
   // For the gateway.
-  ...['acl', 'adduser', 'libstdc++6', 'etcd-server', 'keepalived'],
+  'acl',
+  'adduser',
+  'libstdc++6',
+  'etcd-server',
+  'keepalived',
   // For the administrator.
-  ...['login', 'openssh-server', 'bash-completion', 'curl', 'iputils-ping', 'less', 'nano', 'procps'],
+  'login',
+  'openssh-server',
+  'bash-completion',
+  'curl',
+  'iputils-ping',
+  'less',
+  'nano',
+  'procps',
   'whiptail',
 ];
 
@@ -25,7 +51,10 @@ const BUILD_SPECIFIC_FILES = ['etc/ssh/ssh_host_*', 'etc/hostname', 'etc/resolv.
 
 export function debianBase(folder: string): string {
   const args = [
-    ...['--variant=minbase', '--mode=root', '--format=tar', '--architectures=amd64'],
+    '--variant=minbase',
+    '--mode=root',
+    '--format=tar',
+    '--architectures=amd64',
     `--include=${PACKAGES.join(',')}`,
     `--customize-hook=cd "$1" && rm -f ${BUILD_SPECIFIC_FILES.join(' ')}`,
     SUITE,

@@ -70,7 +70,8 @@ function partition(disk: Disk): void {
 
 /** Does the work of grub-bios-setup, which requires a mounted disk: patches the sector of the next stage into each stage. */
 function writeBiosLoader(disk: Disk): void {
-  const [modules, coreImage] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
+  const modules = join(disk.tree, 'usr/lib/grub/i386-pc');
+  const coreImage = join(disk.scratch, 'core.img');
   const args = [
     '--format=i386-pc',
     `--directory=${modules}`,
@@ -78,7 +79,8 @@ function writeBiosLoader(disk: Disk): void {
     `--output=${coreImage}`,
   ];
   runImageTool(disk, 'usr/bin/grub-mkimage', [...args, 'biosdisk', 'part_gpt', 'ext2']);
-  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(coreImage)];
+  const boot = readFileSync(join(modules, 'boot.img'));
+  const core = readFileSync(coreImage);
   boot.writeBigUInt64LE(BigInt(sectors(BIOS.startMib)), GRUB.coreSectorAt);
   boot.fill(NO_OPERATION, GRUB.driveCheckAt, GRUB.driveCheckAt + 2);
   core.writeBigUInt64LE(BigInt(sectors(BIOS.startMib) + 1), GRUB.restSectorAt);

@@ -138,8 +138,16 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
     if (event.type === 'ClusterFormed') {
       const { clusterId, generation, authorities } = event;
       return {
-        ...{ status: 'formed', clusterId, generation, authorities, external: false },
-        ...{ members: [], removed: [], departure: null, renewal: null, authoritiesAreKnown: false },
+        status: 'formed',
+        clusterId,
+        generation,
+        authorities,
+        external: false,
+        members: [],
+        removed: [],
+        departure: null,
+        renewal: null,
+        authoritiesAreKnown: false,
       };
     }
     if (cluster.status === 'single') return cluster;

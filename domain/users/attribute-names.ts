@@ -29,7 +29,14 @@ const STANDARD_HEADINGS: Readonly<Record<string, readonly string[]>> = {
 
 /** The user attributes read from a directory, by their Active Directory and Exchange names. All are standard attributes. */
 export const DIRECTORY_ATTRIBUTES: readonly string[] = [
-  ...['department', 'title', 'employeeType', 'company', 'division', 'physicalDeliveryOfficeName', 'l', 'co'],
+  'department',
+  'title',
+  'employeeType',
+  'company',
+  'division',
+  'physicalDeliveryOfficeName',
+  'l',
+  'co',
   ...Array.from({ length: 15 }, (_, i) => `extensionAttribute${i + 1}`),
 ];
 

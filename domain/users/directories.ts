@@ -149,8 +149,14 @@ const directoryFields = z.strictObject({
 
 /** The settings that need LDAP, with the values that they have for a cloud directory. */
 export const WITHOUT_LDAP = {
-  ...{ servers: [], follow: [], startTls: false, user: null, base: '' },
-  ...{ readsCertificates: false, publishes: 'no', lookup: null },
+  servers: [],
+  follow: [],
+  startTls: false,
+  user: null,
+  base: '',
+  readsCertificates: false,
+  publishes: 'no',
+  lookup: null,
 } as const;
 
 export const directorySchema = directoryFields.superRefine((settings, context) => {

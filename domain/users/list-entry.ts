@@ -53,7 +53,8 @@ const losesData = (before: ListEntry, after: ListEntry): boolean =>
   Object.keys(before.attributes).some((name) => !Object.hasOwn(after.attributes, name));
 
 function isProperSubset(before: readonly string[], after: readonly string[]): boolean {
-  const [beforeKeys, afterKeys] = [new Set(before.map(entryKey)), new Set(after.map(entryKey))];
+  const beforeKeys = new Set(before.map(entryKey));
+  const afterKeys = new Set(after.map(entryKey));
   return beforeKeys.size > afterKeys.size && [...afterKeys].every((group) => beforeKeys.has(group));
 }
 
@@ -98,7 +99,9 @@ export function packEntries(entries: readonly ListEntry[], bytesMax: number): Pa
   let bytes = 0;
   const flush = (): void => {
     if (rows.length > 0) chunks.push({ texts: [...indexes.keys()], entries: rows });
-    [indexes, rows, bytes] = [new Map(), [], 0];
+    indexes = new Map();
+    rows = [];
+    bytes = 0;
   };
   const intern = (text: string): number => {
     const existing = indexes.get(text);

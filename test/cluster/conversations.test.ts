@@ -156,7 +156,8 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   const isNoticed = () => existsSync(takeoverFlagPath(conversations)) || pair.mails(PATIENT).length > 0;
   await pair.eventually(isNoticed, 'the failure was not noticed');
 
-  const [colleague, friend] = ['colleague@client.example', 'friend@client.example'];
+  const colleague = 'colleague@client.example';
+  const friend = 'friend@client.example';
   await pair.send(voter, [colleague], { headers: `In-Reply-To: ${original.messageId}\r\n` });
   const lunch = await pair.send(voter, [friend], { headers: 'In-Reply-To: <lunch@example.org>\r\n' });
   const areSent = () => [colleague, friend].every((address) => pair.mails(address).length > 0);

@@ -15,7 +15,9 @@ import { until } from '#test/support/gateway/until.ts';
 import { DAY, makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const WITHIN_MS = 120_000;
-const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
+const alice = 'alice@example.org';
+const carol = 'carol@example.org';
+const bob = 'bob@partner.example';
 const DECRYPT = 'decrypt@gateway.example.org';
 const KEYS = {
   expired: { mail: [alice], notAfter: Date.now() - DAY },

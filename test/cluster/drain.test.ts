@@ -48,10 +48,8 @@ const settingsWith = (hop: NextHop, forSender = hop): Record<string, object> => 
 });
 
 before(async () => {
-  [ofStays, ofLeaves] = [
-    await nextHop(),
-    await nextHop({ on: (line) => (line.startsWith('RCPT') ? LATER : undefined) }),
-  ];
+  ofStays = await nextHop();
+  ofLeaves = await nextHop({ on: (line) => (line.startsWith('RCPT') ? LATER : undefined) });
   ofSender = await nextHop();
   cluster = await ScratchCluster.start({ settings: settingsWith(ofStays, ofSender) });
   await cluster.init();
@@ -115,10 +113,8 @@ describe('a gateway that is removed while it is running', () => {
     await accepted('released', 'review');
     let last = '';
     const settled = async (): Promise<boolean> => {
-      const [rows, waiting] = [
-        await leaves.admin.query<QueueRow[]>('queue.list'),
-        await listQuarantined(leaves),
-      ];
+      const rows = await leaves.admin.query<QueueRow[]>('queue.list');
+      const waiting = await listQuarantined(leaves);
       last = JSON.stringify([rows, waiting]);
       return rows.length === 6 && !rows.some((row) => row.isUnprocessed) && waiting.length === 3;
     };

@@ -150,7 +150,8 @@ describe('an external etcd', () => {
     const gone = await cluster.status(second!);
     const trusted = (name: 'gateway' | 'client') =>
       readFileSync(authorityFile(first!.layout.cluster, name), 'utf8');
-    const [gatewayCas, etcdCas] = [trusted('gateway'), trusted('client')];
+    const gatewayCas = trusted('gateway');
+    const etcdCas = trusted('client');
     await second!.stop();
     const away = async (): Promise<boolean> =>
       (await cluster.status(first!)).members.some(({ node, alive }) => node === gone.self && alive === false);

@@ -220,7 +220,8 @@ async function firstPdf(route: Route, user: string, recipient: string) {
     const visitor = portalVisitor(`https://${SERVICE}`);
     const signedIn = await visitor.signIn(reader.link(pdf, password), password);
     assert.equal(signedIn.status, 303, await signedIn.text());
-    const [cookie, text] = [extractCookie(signedIn), `Reply number ${++serial}.`];
+    const cookie = extractCookie(signedIn);
+    const text = `Reply number ${++serial}.`;
     await visitor.reply(cookie, await visitor.formOf(cookie, text, {}));
     await arrival(user, (mail) => mail.sender === recipient && extractText(mail).includes(text));
   };

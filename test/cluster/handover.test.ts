@@ -244,12 +244,10 @@ describe('a gateway that takes over', () => {
   });
 
   it('keeps the holds on notices, notifications and bounces', async () => {
-    const [pdf, notified, unknown, bounced] = [
-      client('pdf-held'),
-      client('webmail-held'),
-      client('unknown'),
-      client('bounced'),
-    ];
+    const pdf = client('pdf-held');
+    const notified = client('webmail-held');
+    const unknown = client('unknown');
+    const bounced = client('bounced');
     for (const address of [ALICE, notified, bounced]) pair.deferred.add(address);
     pair.rejected.add(unknown);
     const ids: string[] = [];

@@ -16,7 +16,9 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
-const [ALICE, DORA, BOB] = ['alice@example.org', 'dora@example.org', 'bob@partner.example'];
+const ALICE = 'alice@example.org';
+const DORA = 'dora@example.org';
+const BOB = 'bob@partner.example';
 const reason = 'test';
 const modules: SoftHsm[] = [];
 let cluster: ScratchCluster;

@@ -102,7 +102,8 @@ function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<
 
 /** The cluster keys that can be found on a gateway's disk, and the IDs of the sealing keys in its token. */
 async function keysOf({ gateway: { layout } }: Site) {
-  const [ledger, token] = [createLedgerClient(layout.ledgerSocket), createHsmClient(layout)];
+  const ledger = createLedgerClient(layout.ledgerSocket);
+  const token = createHsmClient(layout);
   try {
     const { node } = await ledger.identity();
     const box = (await ledger.vault.get(`cluster-key/${node}`)) ?? assert.fail('no cluster key');

@@ -116,7 +116,10 @@ describe('a removed member', () => {
     const going = cluster.gateways.slice(0, 2);
     const seenOn = cluster.gateways[3]!;
     await flowsUntil(cluster, renewed(), {
-      ...{ changesOn: going, mailsOn: going.slice(0, 1), domain: 'while-away.example', seenOn },
+      changesOn: going,
+      mailsOn: going.slice(0, 1),
+      domain: 'while-away.example',
+      seenOn,
     });
     const none = { client: false, peer: false, gateway: false };
     for (const member of known) {

@@ -19,7 +19,9 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { type Postfix, postconfLines, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
 const WITHIN_MS = 60_000;
-const [FRONT, BALANCER, CLIENT] = ['127.0.33.1', '127.0.33.2', '127.0.33.3'];
+const FRONT = '127.0.33.1';
+const BALANCER = '127.0.33.2';
+const CLIENT = '127.0.33.3';
 const proxyProtocol = [BALANCER];
 const MAIL = 'From: a@ours.example\r\nSubject: test\r\n\r\ntext\r\n';
 
@@ -33,13 +35,13 @@ let webPort: number;
 
 /** Every service, on free ports. */
 async function settingsOf(hostname: string) {
-  const [inside, outside, port, tlsPort] = [
-    await freePort(),
-    await freePort(),
-    await freePort(),
-    await freePort(),
-  ];
-  const [httpPort, ldapPort, ldapsPort] = [await freePort(), await freePort(), await freePort()];
+  const inside = await freePort();
+  const outside = await freePort();
+  const port = await freePort();
+  const tlsPort = await freePort();
+  const httpPort = await freePort();
+  const ldapPort = await freePort();
+  const ldapsPort = await freePort();
   const listeners = [
     { name: 'inside', zone: 'inside', port: inside, peers: ['127.0.0.0/8'], proxyProtocol },
     { name: 'outside', zone: 'outside', port: outside, proxyProtocol },

@@ -91,7 +91,8 @@ before(async () => {
   const created = passkey('create', await call(earlier, 'session.challenge'));
   await call(earlier, 'session.addPasskey', { ...created, name: 'key', page: PAGE });
   const begun = await call(earlier, 'session.beginApp', { host: 'gateway' });
-  [secret, usedStep] = [begun.secret, currentStep()];
+  secret = begun.secret;
+  usedStep = currentStep();
   await call(earlier, 'session.addApp', { ticket: begun.ticket, code: totpCode(secret, usedStep) });
 });
 after(async () => {

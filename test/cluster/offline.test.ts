@@ -42,7 +42,8 @@ let reader: PdfPartner;
 
 before(async () => {
   const ports = await Promise.all([freePort(), freePort()]);
-  [bob, reader] = [opensslPartner(BOB), pdfPartner()];
+  bob = opensslPartner(BOB);
+  reader = pdfPartner();
   const settings = { portal: { port: ports[0] }, cluster: { offlineLimitMs: 3_600_000 } };
   cluster = await ScratchCluster.start({ wires, settings });
   await cluster.init();

@@ -24,7 +24,9 @@ import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts'
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
-const [QUARANTINED, LATER, NOW] = [`held@${OURS}`, `later@${OURS}`, `now@${OURS}`];
+const QUARANTINED = `held@${OURS}`;
+const LATER = `later@${OURS}`;
+const NOW = `now@${OURS}`;
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;

@@ -35,7 +35,8 @@ const routedTo = ({ port }: NextHop): Record<string, object> => ({
 });
 
 before(async () => {
-  [ofFirst, ofSecond] = [await nextHop(), await nextHop()];
+  ofFirst = await nextHop();
+  ofSecond = await nextHop();
   cluster = await ScratchCluster.start({ settings: routedTo(ofFirst) });
   await cluster.init();
   await addDomain(cluster.first, OURS);

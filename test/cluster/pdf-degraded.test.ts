@@ -55,7 +55,8 @@ let waiting: string;
 
 before(async () => {
   const [first, second] = await Promise.all([freePort(), freePort()]);
-  [voterPortal, standbyPortal] = [`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`];
+  voterPortal = `http://127.0.0.1:${first}`;
+  standbyPortal = `http://127.0.0.1:${second}`;
   visitor = portalVisitor(standbyPortal);
   reader = pdfPartner();
   // As in an upgraded cluster. A new one would work offline instead (offline.test.ts).

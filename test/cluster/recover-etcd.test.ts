@@ -26,9 +26,7 @@ import { until } from '#test/support/gateway/until.ts';
 const WITHIN_MS = 180_000;
 const EPOCH = 5;
 
-const asked = (dead: string): string[] => [
-  ...['cluster', 'recover', '--confirm-dead', dead, '--reason', 'burnt'],
-];
+const asked = (dead: string): string[] => ['cluster', 'recover', '--confirm-dead', dead, '--reason', 'burnt'];
 
 function connectToEtcd({ layout }: Gateway): EtcdQuorum {
   const file = readClusterFile(layout)!;

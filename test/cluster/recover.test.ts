@@ -55,7 +55,12 @@ describe('the survivor of a lost majority', () => {
   it('refuses to recover while changes are still possible', async () => {
     const { code, error } = await cli(
       first.settingsFile,
-      ...['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'test'],
+      'cluster',
+      'recover',
+      '--confirm-dead',
+      'gw-2',
+      '--reason',
+      'test',
     );
     assert.equal(code, 1);
     assert.match(error, /nothing has to be recovered/);

@@ -179,18 +179,22 @@ async function expire(token: string): Promise<void> {
 function requestOf(token: string, version: string): JoinRequest {
   const { id, secret } = parseJoinToken(token)!;
   return {
-    ...{
-      v: 1,
-      tokenId: id,
-      secret,
-      witness: false,
-      node: 'old-00000001',
-      name: 'old',
-      version,
-      engine: 'own',
-      reads: 1,
-    },
-    ...{ atMs: Date.now(), publicKey: 'AAAA', nodeKey: 'AAAA', publicKeys: {}, site: '' },
-    ...{ peerAddress: 'localhost:2', etcdClient: 'https://localhost:3', etcdPeer: 'https://localhost:4' },
+    v: 1,
+    tokenId: id,
+    secret,
+    witness: false,
+    node: 'old-00000001',
+    name: 'old',
+    version,
+    engine: 'own',
+    reads: 1,
+    atMs: Date.now(),
+    publicKey: 'AAAA',
+    nodeKey: 'AAAA',
+    publicKeys: {},
+    site: '',
+    peerAddress: 'localhost:2',
+    etcdClient: 'https://localhost:3',
+    etcdPeer: 'https://localhost:4',
   };
 }

@@ -14,7 +14,9 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 
 const WITHIN_MS = 120_000;
-const [ANNA, TEAM, BOB] = ['anna@ours.example', 'it@ours.example', 'bob@partner.example'];
+const ANNA = 'anna@ours.example';
+const TEAM = 'it@ours.example';
+const BOB = 'bob@partner.example';
 
 let cluster: ScratchCluster;
 let first: Gateway;

@@ -28,7 +28,8 @@ import { type ServerFiles, serverFiles } from '#test/support/node/admin/server/s
 const WITHIN_MS = 120_000;
 const SERVICE = 'mail.example.org';
 /** Where each gateway answers challenges. The load balancer leads to the standby only. */
-const [VOTER_ADDRESS, STANDBY_ADDRESS] = ['127.0.0.3', '127.0.0.4'];
+const VOTER_ADDRESS = '127.0.0.3';
+const STANDBY_ADDRESS = '127.0.0.4';
 
 let cluster: ScratchCluster;
 let voter: Gateway;

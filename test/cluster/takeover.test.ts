@@ -41,7 +41,8 @@ function settingsWith(hop: NextHop): Record<string, object> {
 }
 
 before(async () => {
-  [ofStays, ofDies] = [await nextHop(), await nextHop()];
+  ofStays = await nextHop();
+  ofDies = await nextHop();
   cluster = await ScratchCluster.start({ settings: settingsWith(ofStays) });
   await cluster.init();
   stays = cluster.first;

@@ -19,7 +19,9 @@ import { until } from '#test/support/gateway/until.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 import { ccadbReport } from '#test/support/node/pki/root-lists.ts';
 
-const [ALICE, PAUL, PETRA] = ['alice@example.org', 'paul@partner.example', 'petra@partner.example'];
+const ALICE = 'alice@example.org';
+const PAUL = 'paul@partner.example';
+const PETRA = 'petra@partner.example';
 const PUBLISHING = ['lab.example', 'clinic.example'];
 const ENCRYPTED = /smime-type=(auth)?enveloped-data/i;
 

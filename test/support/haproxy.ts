@@ -21,7 +21,8 @@ export async function runHaproxy(
   machine?: Pick<SubnetMachine, 'command'>,
 ): Promise<RunningHaproxy> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-haproxy-'));
-  const [file, socket] = [join(folder, 'haproxy.cfg'), join(folder, 'stats.sock')];
+  const file = join(folder, 'haproxy.cfg');
+  const socket = join(folder, 'stats.sock');
   writeFileSync(file, `global\n    stats socket ${socket}\n${configuration}`);
   execFileSync('/usr/sbin/haproxy', ['-c', '-dW', '-f', file], { stdio: 'pipe' });
   const [program, args] = machine?.command('/usr/sbin/haproxy', '-db', '-f', file) ?? [
@@ -39,7 +40,8 @@ export async function runHaproxy(
       .trim()
       .split('\n')
       .map((line) => line.split(','));
-    const [status, check] = [names.indexOf('status'), names.indexOf('check_status')];
+    const status = names.indexOf('status');
+    const check = names.indexOf('check_status');
     const lastResult = (row: string[]) => row[check]?.replace('* ', ''); // The star marks a check in progress.
     return Object.fromEntries(
       rows.map((row) => [`${row[0]}/${row[1]}`, `${row[status]} ${lastResult(row)}`]),

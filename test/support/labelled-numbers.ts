@@ -76,7 +76,8 @@ const KINDS: Readonly<Record<Detector, Kind>> = {
           'AT^###############',
         ]),
       );
-      const [country, bban] = [account.slice(0, 2), account.slice(2)];
+      const country = account.slice(0, 2);
+      const bban = account.slice(2);
       const number = BigInt(
         `${bban}${country}00`.replace(/[A-Z]/g, (character) => String(Number.parseInt(character, 36))),
       );

@@ -226,7 +226,8 @@ function bestMatches<Entry extends { readonly label: string; readonly keywords: 
   const phrase = normalize(search);
   const words = search.split(/\s+/).map(normalize);
   const getRank = (entry: Entry): number => {
-    const [label, keywords] = [normalize(entry.label), normalize(entry.keywords)];
+    const label = normalize(entry.label);
+    const keywords = normalize(entry.keywords);
     return [
       label === phrase,
       label.startsWith(phrase),

@@ -102,9 +102,9 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
           </SecondaryButton>
         </Group>
       </Stack>
-      {app.data && <AppDialog enrolment={app.data} {...{ onAdded, onClose }} />}
+      {app.data && <AppDialog enrolment={app.data} onAdded={onAdded} onClose={onClose} />}
       {isAddingPasskey && (
-        <PasskeyDialog existingIds={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />
+        <PasskeyDialog existingIds={passkeys.map(({ id }) => id)} onAdded={onAdded} onClose={onClose} />
       )}
       {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onCodesSaved} />}
     </>

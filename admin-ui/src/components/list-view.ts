@@ -70,7 +70,8 @@ export function applyView<Row>(
   const sign = order.startsWith('-') ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   return matching.sort((a, b) => {
-    const [x, y] = [sortColumn.value(a), sortColumn.value(b)];
+    const x = sortColumn.value(a);
+    const y = sortColumn.value(b);
     if (x === null || y === null) return Number(x === null) - Number(y === null);
     return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
   });

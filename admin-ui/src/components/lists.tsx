@@ -71,7 +71,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
     <>
       {(hasFields || toolbar) && (
         <div className="sg-table-bar">
-          {hasFields && <ViewFields {...{ rows, columns, view, onViewChange }} />}
+          {hasFields && <ViewFields rows={rows} columns={columns} view={view} onViewChange={onViewChange} />}
           {toolbar}
         </div>
       )}

@@ -110,7 +110,7 @@ function Chart({ ticks, title, steps, series, aggregation }: ChartProps) {
             <span key={tick}>{formatNumber(tick)}</span>
           ))}
         </div>
-        <Columns {...{ steps, series, ticks, activeStep }} onHover={setSelected} />
+        <Columns steps={steps} series={series} ticks={ticks} activeStep={activeStep} onHover={setSelected} />
         <div className="sg-plot-times" aria-hidden>
           <span>{steps[0]?.label}</span>
           <span>{steps[Math.floor(steps.length / 2)]?.label}</span>

@@ -118,7 +118,11 @@ function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
       />
     );
   const input = {
-    ...{ ...texts, value, onChange, withAsterisk: field.required, 'aria-required': field.required },
+    ...texts,
+    value,
+    onChange,
+    withAsterisk: field.required,
+    'aria-required': field.required,
     // Below the input, so that inputs in one row line up.
     inputWrapperOrder: ['label', 'input', 'error', 'description'] as (
       | 'label'

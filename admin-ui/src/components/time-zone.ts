@@ -31,7 +31,8 @@ export function fromWallTime(text: string): number {
   if (Number.isNaN(wallMs)) return wallMs;
   const offsetAt = (atMs: number): number =>
     Date.parse(`${toWallTime(atMs)}Z`) - Math.floor(atMs / 1000) * 1000;
-  const [before, after] = [wallMs - offsetAt(wallMs - DAY_MS), wallMs - offsetAt(wallMs + DAY_MS)];
+  const before = wallMs - offsetAt(wallMs - DAY_MS);
+  const after = wallMs - offsetAt(wallMs + DAY_MS);
   const isValid = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;
   return isValid(before) || !isValid(after) ? before : after;
 }

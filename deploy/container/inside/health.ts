@@ -26,8 +26,13 @@ function requestEtcdHealth(
   const { hostname, port } = new URL(etcdClient);
   const read = (name: string): Buffer => readFileSync(`${cluster}/${name}`);
   return getOverTls({
-    ...{ host: '127.0.0.1', port, path: '/health', signal },
-    ...{ ca: read('client-ca.crt'), cert: read('etcd-server.crt'), key: read('etcd-server.key') },
+    host: '127.0.0.1',
+    port,
+    path: '/health',
+    signal,
+    ca: read('client-ca.crt'),
+    cert: read('etcd-server.crt'),
+    key: read('etcd-server.key'),
     checkServerIdentity: (_host, certificate) =>
       checkServerIdentity(hostname.replace(/^\[|\]$/g, ''), certificate),
   });

@@ -43,7 +43,8 @@ async function hasExpired({ atMs }: AuditRow): Promise<boolean> {
  * and CA, and the browser would lose the page halfway through.
  */
 async function installCertificate(): Promise<void> {
-  const [certificate, key] = [`${RUN_FOLDER}/certificate.pem`, `${RUN_FOLDER}/key.pem`];
+  const certificate = `${RUN_FOLDER}/certificate.pem`;
+  const key = `${RUN_FOLDER}/key.pem`;
   // Backdated by a day, because a new machine's clock may be hours fast.
   const notBefore = new Date(Date.now() - DAY_MS).toISOString().replace(/[-:T]|\.\d+/g, '');
   const extensions = [
@@ -53,9 +54,24 @@ async function installCertificate(): Promise<void> {
   ];
   try {
     execFileSync('openssl', [
-      ...['req', '-quiet', '-x509', '-subj', '/CN=sealgate'],
-      ...['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc'],
-      ...['-not_before', notBefore, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
+      'req',
+      '-quiet',
+      '-x509',
+      '-subj',
+      '/CN=sealgate',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-noenc',
+      '-not_before',
+      notBefore,
+      '-days',
+      CERTIFICATE_DAYS,
+      '-out',
+      certificate,
+      '-keyout',
+      key,
       ...extensions.flatMap((extension) => ['-addext', extension]),
     ]);
     const options = ['--allow-name-mismatch', '--reason', REASON];

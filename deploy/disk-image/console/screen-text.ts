@@ -11,7 +11,9 @@ function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonl
   );
   if (!fingerprint) return ['Admin page:', ...urls];
   return [
-    ...['Admin page:', ...urls, ''],
+    'Admin page:',
+    ...urls,
+    '',
     'If the browser warns, compare the SHA-256 fingerprint of the certificate:',
     `    ${fingerprint.slice(0, HALF_CHARS)}`,
     `    ${fingerprint.slice(HALF_CHARS)}`,

@@ -62,7 +62,8 @@ function probeAdminUi({ address, port }: Listener): Promise<AdminPage | null> {
 export async function watchMachine(): Promise<never> {
   let cached = { listener: DEFAULT_LISTENER, changedMs: 0 };
   let queriedMs = performance.now();
-  let [written, lastError] = ['', ''];
+  let written = '';
+  let lastError = '';
   function publish(result: Omit<ConsoleStatus, 'addresses'>): boolean {
     const status: ConsoleStatus = { addresses: localAddresses(), ...result };
     const text = JSON.stringify(status);

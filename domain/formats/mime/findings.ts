@@ -111,7 +111,8 @@ export function* lineEndsToCrlf(chunks: Iterable<Uint8Array>): Generator<Uint8Ar
 function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
   const { length } = chunk;
   const out = new Uint8Array(length * 2 + 1);
-  const [source, target] = [toDataView(chunk), toDataView(out)];
+  const source = toDataView(chunk);
+  const target = toDataView(out);
   let afterCr = followsCr;
   let n = 0;
   for (let at = 0; at < length; ) {

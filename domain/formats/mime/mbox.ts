@@ -62,7 +62,9 @@ export function* readMboxMessages(
       if (text !== '') lines = text.startsWith('From ') ? [] : [line];
     } else if (start.startsWith('From ') && isSeparator(previous, start, next)) {
       yield buildMessage(lines);
-      [lines, groups, sizeBytes] = [[], [], 0];
+      lines = [];
+      groups = [];
+      sizeBytes = 0;
     } else {
       if (lines.length === GROUP_LINES) groups.push(Buffer.concat(lines.splice(0)));
       sizeBytes += line.length;

@@ -49,8 +49,21 @@ const DEPTH_MAX = 1_000;
 
 /** [MSFT-RTF] "Font table": \fcharset to code page. */
 const FONT_PAGES: Readonly<Record<number, number>> = {
-  ...{ 0: 1252, 77: 10000, 128: 932, 129: 949, 134: 936, 136: 950, 161: 1253, 162: 1254, 163: 1258 },
-  ...{ 177: 1255, 178: 1256, 186: 1257, 204: 1251, 222: 874, 238: 1250 },
+  0: 1252,
+  77: 10000,
+  128: 932,
+  129: 949,
+  134: 936,
+  136: 950,
+  161: 1253,
+  162: 1254,
+  163: 1258,
+  177: 1255,
+  178: 1256,
+  186: 1257,
+  204: 1251,
+  222: 874,
+  238: 1250,
 };
 /** The default and symbol charsets, which have no code page of their own. */
 const NEUTRAL_CHARSETS = [1, 2];
@@ -59,9 +72,23 @@ const UNKNOWN_PAGE = -1;
 const DOCUMENT_PAGES: Readonly<Record<string, number>> = { mac: 10000, pc: 437, pca: 850 };
 
 const CHARACTERS: Readonly<Record<string, string>> = {
-  ...{ lquote: '‘', rquote: '’', ldblquote: '“', rdblquote: '”', bullet: '•', endash: '–', emdash: '—' },
-  ...{ '~': '\u00a0', _: '\u2011', '-': '\u00ad', emspace: '\u2003', enspace: '\u2002', zwj: '\u200d' },
-  ...{ zwnj: '\u200c', rtlmark: '\u200f', ltrmark: '\u200e', qmspace: '\u2005' },
+  lquote: '‘',
+  rquote: '’',
+  ldblquote: '“',
+  rdblquote: '”',
+  bullet: '•',
+  endash: '–',
+  emdash: '—',
+  '~': '\u00a0',
+  _: '\u2011',
+  '-': '\u00ad',
+  emspace: '\u2003',
+  enspace: '\u2002',
+  zwj: '\u200d',
+  zwnj: '\u200c',
+  rtlmark: '\u200f',
+  ltrmark: '\u200e',
+  qmspace: '\u2005',
 };
 const STRUCTURE_WORDS = new Set([
   'par',
@@ -78,12 +105,44 @@ const STRUCTURE_WORDS = new Set([
   'column',
 ]);
 const SKIPPED = new Set([
-  ...['stylesheet', 'info', 'pict', 'object', 'header', 'footer', 'headerl', 'headerr', 'headerf', 'footerl'],
-  ...['footerr', 'footerf', 'footnote', 'filetbl', 'mhtmltag', 'private', 'xe', 'tc', 'comment'],
+  'stylesheet',
+  'info',
+  'pict',
+  'object',
+  'header',
+  'footer',
+  'headerl',
+  'headerr',
+  'headerf',
+  'footerl',
+  'footerr',
+  'footerf',
+  'footnote',
+  'filetbl',
+  'mhtmltag',
+  'private',
+  'xe',
+  'tc',
+  'comment',
 ]);
 const OUTSIDE_BODY = new Set([
-  ...['header', 'headerl', 'headerr', 'headerf', 'footer', 'footerl', 'footerr', 'footerf', 'footnote'],
-  ...['annotation', 'shptxt', 'dptxbxtext', 'result', 'title', 'subject', 'keywords', 'doccomm'],
+  'header',
+  'headerl',
+  'headerr',
+  'headerf',
+  'footer',
+  'footerl',
+  'footerr',
+  'footerf',
+  'footnote',
+  'annotation',
+  'shptxt',
+  'dptxbxtext',
+  'result',
+  'title',
+  'subject',
+  'keywords',
+  'doccomm',
 ]);
 
 const isData = (word: string): word is 'pict' | 'objdata' => word === 'pict' || word === 'objdata';
@@ -158,7 +217,8 @@ export class RtfReader {
     this.#state = this.#groupStack.pop() ?? this.#state;
     if (isData(destination) && this.#state.destination !== destination) {
       const octets = Buffer.concat([...this.#data, Buffer.from(this.#hex.replace(/\s+/g, ''), 'hex')]);
-      [this.#data, this.#hex] = [[], ''];
+      this.#data = [];
+      this.#hex = '';
       this.#writer.embedded?.(destination, octets);
     }
   }

@@ -81,7 +81,8 @@ function findWrappedMessage(outer: Header, content: MimeEntity): MimeEntity | nu
   if (contentType.parameters.get('forwarded')?.toLowerCase() === 'yes') return null;
   if (getDisposition(content) === 'attachment') return null;
   if (PROTECTED.test(message.contentType.value) || detectScheme(message) !== null) return null;
-  const [outerFrom, innerFrom] = [parseFrom(outer.fields), parseFrom(message.header.fields)];
+  const outerFrom = parseFrom(outer.fields);
+  const innerFrom = parseFrom(message.header.fields);
   const isSame =
     outerFrom.ok && innerFrom.ok && addressKey(outerFrom.address.text) === addressKey(innerFrom.address.text);
   return isSame ? message : null;

@@ -88,13 +88,11 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
   return {
     acknowledge: () =>
       senderNotice({
-        ...{
-          language,
-          subject,
-          customText,
-          stated: null,
-          writtenAt: formatZonedTime(nowMs, language, timeZone),
-        },
+        language,
+        subject,
+        customText,
+        stated: null,
+        writtenAt: formatZonedTime(nowMs, language, timeZone),
         recipients: [
           { address: RECIPIENT, outcome: { kind: 'smime', isSigned: true } },
           { address: `carol@${domain}`, outcome: { kind: 'inside' } },
@@ -102,7 +100,12 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
       }),
     alert: () =>
       alertText({
-        ...{ language, timeZone, customText, sender: user, receivedAtMs: nowMs, traceId: 'gateway-1.1.01J…' },
+        language,
+        timeZone,
+        customText,
+        sender: user,
+        receivedAtMs: nowMs,
+        traceId: 'gateway-1.1.01J…',
         recipients: [{ address: RECIPIENT, rule: '…' }],
       }),
     returned: () => report('failed', '5.7.3', translations('failures.recipient-key-missing')),
@@ -132,7 +135,9 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
       }),
     uploadLinks: () =>
       uploadLinksNotice(language, {
-        ...{ subject, areAdded: true, date: formatZonedTime(untilMs, language, timeZone) },
+        subject,
+        areAdded: true,
+        date: formatZonedTime(untilMs, language, timeZone),
         links: [{ issuedTo: RECIPIENT, url, revokeUrl: url }],
       }),
     pdfCarrier: () => carrierNotice({ language, sender: SENDER_NAME, button: 'answer' }),
@@ -140,8 +145,10 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
     pdfInvitation: () => pdfInvitationNotice(language, { ...facts, isReminder: false }),
     pdfForgotten: () =>
       forgottenPasswordNotice(language, {
-        ...{ recipient: RECIPIENT, date: formatZonedTime(nowMs, language, timeZone) },
-        ...{ password: '4821390577120064598831706', resetCommand: 'pdf-reset' },
+        recipient: RECIPIENT,
+        date: formatZonedTime(nowMs, language, timeZone),
+        password: '4821390577120064598831706',
+        resetCommand: 'pdf-reset',
       }),
     publicKeys: () => ({
       subject: t('publicKeys.subject', { owner: user }),

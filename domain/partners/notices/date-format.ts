@@ -22,8 +22,13 @@ export function formatZonedTime(atMs: number, language: Language, timeZone: stri
   const format =
     zonedFormats.get(key) ??
     new Intl.DateTimeFormat(toLocale(language), {
-      ...{ day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit' },
-      ...{ timeZone, timeZoneName: 'short' },
+      day: 'numeric',
+      month: 'long',
+      year: 'numeric',
+      hour: '2-digit',
+      minute: '2-digit',
+      timeZone,
+      timeZoneName: 'short',
     });
   zonedFormats.set(key, format);
   return format.format(atMs);
@@ -72,7 +77,11 @@ export function formatDateRange(
   language: Language,
 ): string {
   const format = new Intl.DateTimeFormat(toLocale(language), {
-    ...{ weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', timeZone: 'UTC' },
+    weekday: 'long',
+    day: 'numeric',
+    month: 'long',
+    year: 'numeric',
+    timeZone: 'UTC',
     ...(isWholeDays ? {} : { hour: '2-digit', minute: '2-digit' }),
   });
   const lastMs = endMs === null ? startMs : isWholeDays ? endMs - DAY_MS : endMs;

@@ -12,8 +12,25 @@ const NO_TRUNK_PREFIX = ['1', '30', '34', '39', '45', '47', '48', '65', '351', '
 const TRUNK_PREFIX: Readonly<Record<string, RegExp>> = { 1: /^1/, 36: /^06/ };
 /** The possible lengths of a mobile number without its prefix, which reveal a lost digit or a repeated country code. */
 const LENGTHS: Readonly<Record<string, readonly number[]>> = {
-  ...{ 1: [10], 30: [10], 31: [9], 32: [9], 33: [9], 34: [9], 36: [9], 39: [9, 10], 41: [9], 44: [10] },
-  ...{ 45: [8], 47: [8], 48: [9], 49: [10, 11], 65: [8], 351: [9], 352: [9], 420: [9], 852: [8] },
+  1: [10],
+  30: [10],
+  31: [9],
+  32: [9],
+  33: [9],
+  34: [9],
+  36: [9],
+  39: [9, 10],
+  41: [9],
+  44: [10],
+  45: [8],
+  47: [8],
+  48: [9],
+  49: [10, 11],
+  65: [8],
+  351: [9],
+  352: [9],
+  420: [9],
+  852: [8],
 };
 
 /** The country code of a number in international form, without the plus sign. */

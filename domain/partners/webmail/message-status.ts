@@ -85,8 +85,12 @@ export interface MessageStatus extends Readonly<Record<AccessChange['action'], A
 export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus> = {
   zero: { recall: null, withdraw: null, expire: null, notifiedBy: {} },
   schemas: {
-    ...{ WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 },
-    ...{ WebmailAccessWithdrawn: 1, WebmailExpirySet: 1, WebmailAccessChangeConfirmed: 1 },
+    WebmailLetterRecalled: 1,
+    WebmailRecallAnswered: 1,
+    WebmailSenderTold: 1,
+    WebmailAccessWithdrawn: 1,
+    WebmailExpirySet: 1,
+    WebmailAccessChangeConfirmed: 1,
   },
 
   decide(command, status) {

@@ -34,8 +34,15 @@ export function parseRequestedChange(text: string): RequestedChange | null {
 /** The HTML entities that the phrases above can contain. */
 const ENTITIES = new Map(
   Object.entries({
-    ...{ nbsp: ' ', quot: '"', apos: "'", rsquo: '’' },
-    ...{ uuml: 'ü', ouml: 'ö', eacute: 'é', egrave: 'è', icirc: 'î' },
+    nbsp: ' ',
+    quot: '"',
+    apos: "'",
+    rsquo: '’',
+    uuml: 'ü',
+    ouml: 'ö',
+    eacute: 'é',
+    egrave: 'è',
+    icirc: 'î',
   }),
 );
 

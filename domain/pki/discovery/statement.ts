@@ -69,7 +69,8 @@ export function parseStatement(text: string): SignedStatement | null {
   const tags = parseTags(body);
   const [first, ...others] = parseSignatures(text.slice(end + SIGNATURE_TAG.length));
   if (!tags || !first || tags.get('k') !== first.signer) return null;
-  const [domain, time = ''] = [tags.get('d'), tags.get('t')];
+  const domain = tags.get('d');
+  const time = tags.get('t') ?? '';
   const keys = { smime: tags.get('smime') ?? null, openPgp: tags.get('openpgp') ?? null };
   const isValid =
     /^[1-9]\d{0,11}$/.test(time) &&

@@ -77,7 +77,8 @@ function findDigitSpans({ text }: TextWindow): Span[] {
   const spans: Span[] = [];
   DIGITS.lastIndex = 0;
   for (let match = DIGITS.exec(text); match !== null; match = DIGITS.exec(text)) {
-    const [first, last] = [Math.max(0, match.index - MARGIN), DIGITS.lastIndex + MARGIN];
+    const first = Math.max(0, match.index - MARGIN);
+    const last = DIGITS.lastIndex + MARGIN;
     let digits = 0;
     for (let at = match.index; at < DIGITS.lastIndex && digits < DIGITS_COUNTED; at += 1) {
       const code = text.charCodeAt(at);
@@ -102,7 +103,8 @@ function findCandidates(
   for (const span of spans) {
     const { first, last, digits } = span;
     if (digits < digitsMin) continue;
-    const [base, spanText] = [spanStart(span), sliceSpan(text, span)];
+    const base = spanStart(span);
+    const spanText = sliceSpan(text, span);
     if (!isLabelled && !mayBeUsual(detector, spanText)) continue;
     candidate.lastIndex = Math.max(first, from) - base;
     for (let match = candidate.exec(spanText); match !== null; match = candidate.exec(spanText)) {

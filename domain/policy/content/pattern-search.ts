@@ -10,7 +10,8 @@ import { CONTEXT_CHARS, type Search } from './text-windows.ts';
 /** The pattern, between slashes, must have passed `contentQueryProblems`. */
 export function compilePatternSearch(pattern: string): (onFound: (value: string) => void) => Search {
   const source = pattern.slice(1, -1).normalize('NFC');
-  const [forward, backward] = [compileProgram(source), compileProgram(source, 'backward')];
+  const forward = compileProgram(source);
+  const backward = compileProgram(source, 'backward');
   if (forward === null || backward === null) throw new Error(`${pattern}: not a supported pattern`);
   const finder = createAutomaton(forward, { hasLines: true });
   const toStart = createAutomaton(backward, { hasLines: true, isAnchored: true });

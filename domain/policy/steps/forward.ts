@@ -50,8 +50,11 @@ export function planForwardings(
       isOurs: known?.isOurs === true && known.organisation === organisation,
       possible: { smime: false, openpgp: false, ...known?.possible, pdf: false, webmail: false },
       impossibleBecause: {
-        ...{ smime: UNKNOWN, openpgp: UNKNOWN, ...known?.impossibleBecause },
-        ...{ pdf: NO_PASSWORD, webmail: NO_PASSWORD },
+        smime: UNKNOWN,
+        openpgp: UNKNOWN,
+        ...known?.impossibleBecause,
+        pdf: NO_PASSWORD,
+        webmail: NO_PASSWORD,
       },
       hasPdfPassword: false,
       tls: NO_TLS,

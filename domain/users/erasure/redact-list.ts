@@ -18,7 +18,9 @@ export function redactList(
   subject: DataSubject,
   testedAttributes: ReadonlySet<string>,
 ): { readonly part: ImportedPart; readonly isComplete: boolean } {
-  const [preserved, personReferences, used] = [new Set<number>(), new Set<number>(), new Set<number>()];
+  const preserved = new Set<number>();
+  const personReferences = new Set<number>();
+  const used = new Set<number>();
   const entries = part.entries.map((entry) => {
     const { also = [], attributes = [], groups = [] } = entry;
     const name = subject.entryName(entry.name);
@@ -31,7 +33,8 @@ export function redactList(
     }
     for (const index of groups) preserved.add(index);
     for (let offset = 0; offset < attributes.length; offset += 2) {
-      const [attribute, value] = [attributes[offset]!, attributes[offset + 1]!];
+      const attribute = attributes[offset]!;
+      const value = attributes[offset + 1]!;
       const title = part.texts[attribute]!.toLowerCase();
       preserved.add(attribute);
       (testedAttributes.has(title)

@@ -12,8 +12,18 @@ export type Payload = Readonly<Record<string, unknown>>;
 /** The categories whose fields may all hold free text. */
 const FREE_TEXT_CATEGORIES = new Set(['approval', 'disclosure', 'directory-certificates', 'erasure']);
 const STRUCTURED_FIELDS = new Set([
-  ...['act', 'acts', 'by', 'what', 'kind', 'approvalId', 'procedure', 'organisation'],
-  ...['address', 'pseudonym', 'salt', 'digests'],
+  'act',
+  'acts',
+  'by',
+  'what',
+  'kind',
+  'approvalId',
+  'procedure',
+  'organisation',
+  'address',
+  'pseudonym',
+  'salt',
+  'digests',
 ]);
 
 /** How a request to set mobile numbers shows each one: `ann@example.org …1234`. */
@@ -21,11 +31,33 @@ const NUMBER_ENDING = /(?<!\S)(\S+) …\d{1,4}/g;
 
 const RECORD_CATEGORIES = new Set([
   ...FREE_TEXT_CATEGORIES,
-  ...['person', 'deputy', 'partner', 'reach', 'phone-number', 'upload-link', 'mail', 'backup'],
-  ...['certificate', 'openpgp', 'key', 'key-export', 'client-certificates', 'reissue'],
-  ...['external-request', 'external-revocation', 'ending-notice', 'owner-notice'],
-  ...['pdf-pair', 'pdf-access', 'pdf-invitation', 'pdf-replies', 'pdf-session'],
-  ...['webmail-account', 'webmail-news', 'webmail-letter', 'one-time-code'],
+  'person',
+  'deputy',
+  'partner',
+  'reach',
+  'phone-number',
+  'upload-link',
+  'mail',
+  'backup',
+  'certificate',
+  'openpgp',
+  'key',
+  'key-export',
+  'client-certificates',
+  'reissue',
+  'external-request',
+  'external-revocation',
+  'ending-notice',
+  'owner-notice',
+  'pdf-pair',
+  'pdf-access',
+  'pdf-invitation',
+  'pdf-replies',
+  'pdf-session',
+  'webmail-account',
+  'webmail-news',
+  'webmail-letter',
+  'one-time-code',
 ]);
 
 export const streamCategory = (stream: string): string => stream.split('/', 1)[0]!;

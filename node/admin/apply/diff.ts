@@ -33,7 +33,8 @@ export function diff(before: unknown, after: unknown, path: readonly string[] = 
     );
   if (isMapping(before) && isMapping(after)) return diffFields(before, after);
   if (Array.isArray(before) && Array.isArray(after)) {
-    const [oldNames, newNames] = [entryNames(before), entryNames(after)];
+    const oldNames = entryNames(before);
+    const newNames = entryNames(after);
     if (oldNames && newNames) {
       const byName = (names: string[], list: unknown[]) =>
         Object.fromEntries(names.map((name, i) => [name, list[i]]));

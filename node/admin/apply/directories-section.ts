@@ -40,8 +40,14 @@ function extractSecretFile(context: PlanContext, path: Path, input: unknown, fie
 
 const connectionKey = ({ servers, follow, startTls, authority, user, cloud }: DirectorySettings): string =>
   JSON.stringify([
-    ...[servers, follow, startTls, authority, user?.dn],
-    ...[cloud?.provider, cloud?.signInUrl, cloud?.apiUrl],
+    servers,
+    follow,
+    startTls,
+    authority,
+    user?.dn,
+    cloud?.provider,
+    cloud?.signInUrl,
+    cloud?.apiUrl,
     cloud?.provider === 'entra' && [cloud.tenant, cloud.clientId],
   ]);
 
@@ -55,7 +61,8 @@ function planDirectory(
   const user = extractSecretFile(context, [...path, 'user'], input.user, 'password');
   const cloud = extractSecretFile(context, [...path, 'cloud'], input.cloud, 'secret');
   const overrides = {
-    ...{ ...input, name: current?.name ?? name },
+    ...input,
+    name: current?.name ?? name,
     ...(user.value !== undefined && { user: user.value }),
     ...(cloud.value !== undefined && { cloud: cloud.value }),
   };

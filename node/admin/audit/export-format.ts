@@ -111,8 +111,13 @@ export function formatEventLine(event: StoredEvent): string {
 export function formatHeadLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
   const { clusterId, generation, atMs, node } = head;
   const fields = {
-    ...{ clusterId, generation, position: String(head.position), hash: toHex(head.hash) },
-    ...{ atMs, node, signature: base64url(head.signature) },
+    clusterId,
+    generation,
+    position: String(head.position),
+    hash: toHex(head.hash),
+    atMs,
+    node,
+    signature: base64url(head.signature),
   };
   return `${JSON.stringify({ [kind]: fields })}\n`;
 }

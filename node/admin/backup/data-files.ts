@@ -62,8 +62,14 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
   const { root, ledger, web } = layout;
   return new Set([
     // Specific to the running processes or to this machine.
-    ...[join(root, 'run'), join(root, 'lost+found'), layout.processLocks, layout.unpacked, layout.restored],
-    ...[layout.sendFence, layout.clockComparison, layout.receivePolicyUntil],
+    join(root, 'run'),
+    join(root, 'lost+found'),
+    layout.processLocks,
+    layout.unpacked,
+    layout.restored,
+    layout.sendFence,
+    layout.clockComparison,
+    layout.receivePolicyUntil,
     layout.queueRequests,
     layout.levels,
     takeoverFlagPath(layout.conversations),
@@ -82,11 +88,21 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     layout.traceCopyIndexes,
     layout.traceCopies,
     // Messages that are not yet accepted, or already finished.
-    ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
-    ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
-    ...[layout.portalBackendIncoming, layout.systemMailIncoming, layout.webmailDrafts],
+    layout.spoolIncoming,
+    layout.spoolSpare,
+    layout.scratch,
+    layout.queueIncoming,
+    layout.queueSpare,
+    layout.webmailIncoming,
+    layout.webmailSpare,
+    layout.portalIncoming,
+    layout.portalSpare,
+    layout.portalBackendIncoming,
+    layout.systemMailIncoming,
+    layout.webmailDrafts,
     // May contain keys that have since been erased.
-    ...[join(root, 'diverged'), join(web, 'imports')],
+    join(root, 'diverged'),
+    join(web, 'imports'),
   ]);
 }
 

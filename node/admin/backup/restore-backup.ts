@@ -110,13 +110,11 @@ function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
 /** Also drops the shadow copies of other gateways' messages, which this one would deliver after `cluster recover`. */
 function removeMailFolders(layout: Layout): void {
   const folders = [
-    ...[
-      ...mailFolders(layout),
-      layout.spoolDone,
-      journalPath(layout),
-      layout.webmailState,
-      layout.queueCommands,
-    ],
+    ...mailFolders(layout),
+    layout.spoolDone,
+    journalPath(layout),
+    layout.webmailState,
+    layout.queueCommands,
     ...shadowFolders(layout),
   ];
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });

@@ -58,8 +58,15 @@ export async function writeBackup(
   const position = await writeLog(layout, addEntry);
   const { signer, publicKey } = loadIdentity(layout.ledger, settings.node);
   const manifest: Manifest = {
-    ...{ format: BACKUP_FORMAT, name, madeAtMs, position, withdrawn, ...files },
-    ...{ gateway: settings.node, hostname: settings.hostname, version: VERSION },
+    format: BACKUP_FORMAT,
+    name,
+    madeAtMs,
+    position,
+    withdrawn,
+    ...files,
+    gateway: settings.node,
+    hostname: settings.hostname,
+    version: VERSION,
     journalInodes,
     publicKey: publicKey.toString('base64url'),
     digest: hash.copy().digest('hex'),

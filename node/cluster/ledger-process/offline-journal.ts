@@ -29,8 +29,13 @@ const SAVE_CONTACT_INTERVAL_MS = 60_000;
 const positionSchema = z.string().transform(BigInt);
 const generationSchema = z.int();
 const eventSchema = z.object({
-  ...{ id: z.string(), stream: z.string(), kind: z.string(), schema: z.number() },
-  ...{ atMs: z.number(), actor: z.string(), reason: z.string() },
+  id: z.string(),
+  stream: z.string(),
+  kind: z.string(),
+  schema: z.number(),
+  atMs: z.number(),
+  actor: z.string(),
+  reason: z.string(),
   payload: z.string().transform((text) => Buffer.from(text)),
 });
 /** A line of the file. This is a storage format. */
@@ -38,7 +43,10 @@ const lineSchema = z.union([
   z.object({ setAside: z.literal(true) }), // Ends a journal. The next line starts another.
   z.object({ base: positionSchema, generation: generationSchema, events: z.array(eventSchema).min(1) }),
   z.object({
-    ...{ base: positionSchema, generation: generationSchema, owner: z.string(), subject: z.string() },
+    base: positionSchema,
+    generation: generationSchema,
+    owner: z.string(),
+    subject: z.string(),
     wrapped: z.string().transform((text) => Buffer.from(text, 'base64url')),
   }),
 ]);

@@ -7,8 +7,11 @@ export interface Storage {
 }
 
 const LAST_SECTOR = 0xff_ff_ff_fa;
-const [ENTRY_BYTES, MINI_SECTOR_BYTES, MINI_STREAM_BYTES_MAX] = [128, 64, 4_095];
-const [STORAGE, STREAM] = [1, 2];
+const ENTRY_BYTES = 128;
+const MINI_SECTOR_BYTES = 64;
+const MINI_STREAM_BYTES_MAX = 4_095;
+const STORAGE = 1;
+const STREAM = 2;
 const DEPTH_MAX = 32;
 
 /** Throws if the file is damaged. Reading a stream throws too. Call each stream's function once. */
@@ -39,12 +42,13 @@ export function openCompoundFile(file: Buffer): Storage {
   }
 
   const tableSectors: Buffer[] = [];
-  for (let [list, next] = [file.subarray(76, 512), file.readUInt32LE(68)]; ; ) {
+  for (let list = file.subarray(76, 512), next = file.readUInt32LE(68); ; ) {
     for (let at = 0; at < list.length && tableSectors.length < file.readUInt32LE(44); at += 4)
       tableSectors.push(readSector(sectors, sectorBytes, list.readUInt32LE(at)));
     if (next > LAST_SECTOR || tableSectors.length >= file.readUInt32LE(44)) break;
     const nextSector = readSector(sectors, sectorBytes, next);
-    [list, next] = [nextSector.subarray(0, -4), nextSector.readUInt32LE(sectorBytes - 4)];
+    list = nextSector.subarray(0, -4);
+    next = nextSector.readUInt32LE(sectorBytes - 4);
   }
   const table = Buffer.concat(tableSectors);
   const directory = readChain(sectors, sectorBytes, table, file.readUInt32LE(48));
@@ -54,7 +58,8 @@ export function openCompoundFile(file: Buffer): Storage {
   const seen = new Set<number>();
   function readStorage(parent: Buffer, depth: number): Storage {
     if (depth > DEPTH_MAX) throw new UnreadableError('too-deep');
-    const [streams, storages] = [new Map<string, () => Buffer>(), new Map<string, Storage>()];
+    const streams = new Map<string, () => Buffer>();
+    const storages = new Map<string, Storage>();
     const pending = [parent.readUInt32LE(76)];
     for (const index of pending) {
       if (index > LAST_SECTOR || seen.has(index)) continue;
@@ -62,7 +67,8 @@ export function openCompoundFile(file: Buffer): Storage {
       const entry = directory.subarray(index * ENTRY_BYTES, (index + 1) * ENTRY_BYTES);
       pending.push(entry.readUInt32LE(68), entry.readUInt32LE(72));
       const name = entry.toString('utf16le', 0, 64).split('\0')[0]!.toLowerCase();
-      const [first, sizeBytes] = [entry.readUInt32LE(116), entry.readUInt32LE(120)];
+      const first = entry.readUInt32LE(116);
+      const sizeBytes = entry.readUInt32LE(120);
       if (entry[66] === STORAGE) storages.set(name, readStorage(entry, depth + 1));
       if (entry[66] === STREAM)
         streams.set(name, () =>

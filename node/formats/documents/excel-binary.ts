@@ -4,9 +4,24 @@ import { reportPictures } from './office-art.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 import { createCellWriter, formatCellNumber } from './workbook-text.ts';
 
-const [FORMULA, END, HEADER, FOOTER, FILE_PASS, CONTINUE] = [0x06, 0x0a, 0x14, 0x15, 0x2f, 0x3c];
-const [SHEET, MUL_RK, XF, SST, LABEL_SST, TEXT_OBJECT] = [0x85, 0xbd, 0xe0, 0xfc, 0xfd, 0x1b6];
-const [NUMBER, LABEL, STRING, RK, FORMAT, BEGIN] = [0x203, 0x204, 0x207, 0x27e, 0x41e, 0x809];
+const FORMULA = 0x06;
+const END = 0x0a;
+const HEADER = 0x14;
+const FOOTER = 0x15;
+const FILE_PASS = 0x2f;
+const CONTINUE = 0x3c;
+const SHEET = 0x85;
+const MUL_RK = 0xbd;
+const XF = 0xe0;
+const SST = 0xfc;
+const LABEL_SST = 0xfd;
+const TEXT_OBJECT = 0x1b6;
+const NUMBER = 0x203;
+const LABEL = 0x204;
+const STRING = 0x207;
+const RK = 0x27e;
+const FORMAT = 0x41e;
+const BEGIN = 0x809;
 const BIFF_8 = 0x06_00;
 
 /** Yields the type of each record, with its data and that of the records that continue it. */
@@ -25,7 +40,8 @@ function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
 
 /** §2.5.293: where a string continues in the next record, a flag byte repeats its character width. */
 function createStringReader(chunks: readonly Buffer[], start: number) {
-  let [index, at] = [0, start];
+  let index = 0;
+  let at = start;
   function currentChunk(): Buffer {
     while (index < chunks.length && at >= chunks[index]!.length) at -= chunks[index++]!.length;
     if (index >= chunks.length) throw new UnreadableError('damaged');

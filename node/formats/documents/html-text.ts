@@ -21,8 +21,13 @@ export function writeHtmlText(
   onEmbedded: (bytes: Buffer) => void = () => {},
 ): void {
   const hidden: string[] = [];
-  let [attribute, value, gap] = ['', '', ''];
-  let [isStyle, isPreformatted, isInCell, isRowStart] = [false, false, false, true];
+  let attribute = '';
+  let value = '';
+  let gap = '';
+  let isStyle = false;
+  let isPreformatted = false;
+  let isInCell = false;
+  let isRowStart = true;
   function emitText(raw: string): void {
     if (isStyle) return;
     const normalized = isPreformatted ? raw : raw.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
@@ -35,11 +40,15 @@ export function writeHtmlText(
   function handleTag(name: string, isOpen: boolean): void {
     if (name === 'style') isStyle = isOpen;
     if (name === 'pre' || name === 'textarea') isPreformatted = isOpen;
-    if (name === 'tr' || name === 'table') [gap, isInCell, isRowStart] = ['\n', false, true];
-    else if (name === 'td' || name === 'th') {
+    if (name === 'tr' || name === 'table') {
+      gap = '\n';
+      isInCell = false;
+      isRowStart = true;
+    } else if (name === 'td' || name === 'th') {
       if (isOpen && !isRowStart) gap = `${gap === ' ' ? '' : gap}\t`;
       else gap ||= ' ';
-      [isInCell, isRowStart] = [isOpen, false];
+      isInCell = isOpen;
+      isRowStart = false;
     } else if (BLOCKS.has(name)) gap = isInCell ? gap || ' ' : '\n';
   }
   const nameAt = (start: number, end: number): string => html.slice(start, end).toLowerCase();
@@ -60,7 +69,8 @@ export function writeHtmlText(
       onopentagname: (start, end) => handleTag(nameAt(start, end), true),
       onclosetag: (start, end) => handleTag(nameAt(start, end), false),
       onattribname(start, end) {
-        [attribute, value] = [nameAt(start, end), ''];
+        attribute = nameAt(start, end);
+        value = '';
       },
       onattribdata(start, end) {
         value += html.slice(start, end);

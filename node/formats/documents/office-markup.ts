@@ -32,13 +32,27 @@ const NOT_TEXT = new Set([
   'note-citation',
 ]);
 const CHARACTERS: Readonly<Record<string, string>> = {
-  ...{ tab: '\t', ptab: '\t', br: '\n', cr: '\n', 'line-break': '\n', noBreakHyphen: '-' },
+  tab: '\t',
+  ptab: '\t',
+  br: '\n',
+  cr: '\n',
+  'line-break': '\n',
+  noBreakHyphen: '-',
 };
 /** `v` holds the rows behind a pivot table, which stay in the file when their sheet is deleted. */
 const TEXT_ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
-  ...{ docPr: ['descr', 'title'], cNvPr: ['descr', 'title'], textpath: ['string'], docVar: ['val'] },
-  ...{ sheet: ['name'], cacheField: ['name'], s: ['v'], n: ['v'], table: ['name'] },
-  ...{ text: ['current-value'], textarea: ['current-value'], 'user-field-decl': ['string-value'] },
+  docPr: ['descr', 'title'],
+  cNvPr: ['descr', 'title'],
+  textpath: ['string'],
+  docVar: ['val'],
+  sheet: ['name'],
+  cacheField: ['name'],
+  s: ['v'],
+  n: ['v'],
+  table: ['name'],
+  text: ['current-value'],
+  textarea: ['current-value'],
+  'user-field-decl': ['string-value'],
 };
 const COLUMNS_MAX = 16_384;
 
@@ -56,14 +70,19 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
   const paragraphs: Paragraph[] = [];
   const cells: { readonly repeats: number; readonly paragraphsOutside: number }[] = [];
   /** Written after the current row or paragraph. */
-  let [nested, pendingAuxiliaryText] = ['', ''];
+  let nested = '';
+  let pendingAuxiliaryText = '';
   /** The separators before the next text. Those of the empty cells at the end of a row are dropped. */
-  let [tabs, isRowOpen] = [0, false];
+  let tabs = 0;
+  let isRowOpen = false;
 
   function endLine(): void {
     output.write((isRowOpen ? '\n' : '') + nested);
     output.writeAuxiliary(pendingAuxiliaryText);
-    [nested, pendingAuxiliaryText, tabs, isRowOpen] = ['', '', 0, false];
+    nested = '';
+    pendingAuxiliaryText = '';
+    tabs = 0;
+    isRowOpen = false;
   }
   function addAuxiliaryText(text: string): void {
     if (text.trim() !== '') pendingAuxiliaryText += `${text.trim()}\n`;
@@ -74,7 +93,8 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
     else if (text !== '') {
       const gap = tabs > 0 ? '\t'.repeat(Math.min(tabs, COLUMNS_MAX)) : isRowOpen ? ' ' : '';
       output.write(gap + (cells.length > 0 ? text.replace(/[\t\n]/g, ' ') : text));
-      [tabs, isRowOpen] = [0, true];
+      tabs = 0;
+      isRowOpen = true;
     }
     addAuxiliaryText(auxiliaryText);
   }
@@ -101,7 +121,8 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
       elements.push({ name, isInline, looseText: '' });
     },
     text(text) {
-      const [element, paragraph] = [elements.at(-1), paragraphs.at(-1)];
+      const element = elements.at(-1);
+      const paragraph = paragraphs.at(-1);
       if (!element) return;
       if (paragraph && element.isInline) {
         paragraph.text += text.replace(/[\r\n]\s*/g, ' ');

@@ -7,7 +7,11 @@ import { decodePlainText } from './plain-text.ts';
 import type { ReaderContext } from './reader-context.ts';
 
 const PROPERTY = /^__substg1\.0_([\da-f]{4})([\da-f]{4})/;
-const [BODY, RTF, HTML, CONTENT, CONTENT_ID] = ['1000', '1009', '1013', '3701', '3712'];
+const BODY = '1000';
+const RTF = '1009';
+const HTML = '1013';
+const CONTENT = '3701';
+const CONTENT_ID = '3712';
 /** Transport headers and message identifiers, whose digits would only cause false positives. */
 const IGNORED_PROPERTIES = new Set(['007d', '1035', '1039', '1042', CONTENT_ID]);
 

@@ -12,7 +12,8 @@ const PICTURE_AREA_MIN = 1_000;
 /** Beside some text, a picture smaller than this share of the page is a logo or a signature. */
 const SCAN_SHARE = 0.2;
 /** The numbers that describe paths. A letter takes about 100, and a logo may take thousands. */
-const [PATH_NUMBERS_MIN, PATH_NUMBERS_MIN_WITH_TEXT] = [1_000, 30_000];
+const PATH_NUMBERS_MIN = 1_000;
+const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
 
 interface Annotation {
   readonly contentsObj?: { readonly str: string };
@@ -77,7 +78,8 @@ async function withDocument(
 
 async function readContent(pdf: PDFDocumentProxy, context: ReaderContext, files: Buffer[]): Promise<void> {
   const attachmentIds = new Set((await pdf.getAttachments())?.keys());
-  let [isScan, hasText] = [false, false];
+  let isScan = false;
+  let hasText = false;
   for (let pageNumber = 1; pageNumber <= pdf.numPages; pageNumber += 1) {
     const page = await pdf.getPage(pageNumber);
     const text = await extractPageText(page);
@@ -143,7 +145,8 @@ async function extractPageText(page: PDFPageProxy): Promise<string> {
     if (item.str.trim() === '') gap ||= item.str;
     else {
       text += (last === null ? '' : gapBetween(last, item, gap)) + item.str;
-      [last, gap] = [item, ''];
+      last = item;
+      gap = '';
     }
     if (item.hasEOL) gap = '\n';
   }
@@ -153,8 +156,10 @@ async function extractPageText(page: PDFPageProxy): Promise<string> {
 /** `defaultGap` is the separator from PDF.js. It misses gaps between text that was drawn separately. */
 function gapBetween(left: TextItem, right: TextItem, defaultGap: string): string {
   const [a, b, , , x, y] = left.transform as [number, number, number, number, number, number];
-  const [dx, dy] = [right.transform[4] - x, right.transform[5] - y];
-  const [scale, size] = [Math.hypot(a, b), Math.max(left.height, right.height)];
+  const dx = right.transform[4] - x;
+  const dy = right.transform[5] - y;
+  const scale = Math.hypot(a, b);
+  const size = Math.max(left.height, right.height);
   if (defaultGap === '\n' || Math.abs(dy * a - dx * b) / scale > size) return '\n';
   if (left.dir !== 'ltr' || right.dir !== 'ltr') return defaultGap;
   const distance = (dx * a + dy * b) / scale - left.width;
@@ -189,7 +194,10 @@ async function isPicturePage(page: PDFPageProxy, hasText: boolean): Promise<bool
   const { OPS } = await import('unpdf/pdfjs');
   const { fnArray, argsArray } = await page.getOperatorList();
   const saved: number[] = [];
-  let [scale, pictureArea, pathNumbers, hasPattern] = [1, 0, 0, false];
+  let scale = 1;
+  let pictureArea = 0;
+  let pathNumbers = 0;
+  let hasPattern = false;
   for (const [index, operator] of fnArray.entries()) {
     const operands = argsArray[index];
     if (operator === OPS.save || operator === OPS.paintFormXObjectBegin || operator === OPS.beginAnnotation)

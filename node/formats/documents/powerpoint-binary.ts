@@ -5,9 +5,12 @@ import { readOleStream, type Storage } from './compound-file.ts';
 import { reportPictures } from './office-art.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 
-const [MASTER, WIDE_TEXT, NARROW_TEXT, STRING, OBJECT, TAG_DATA] = [
-  0x03f8, 0x0fa0, 0x0fa8, 0x0fba, 0x1011, 0x138b,
-];
+const MASTER = 0x03f8;
+const WIDE_TEXT = 0x0fa0;
+const NARROW_TEXT = 0x0fa8;
+const STRING = 0x0fba;
+const OBJECT = 0x1011;
+const TAG_DATA = 0x138b;
 const ENCRYPTED_TOKEN = 0xf3_d1_c4_df;
 const HEADER_BYTES = 8;
 
@@ -22,7 +25,8 @@ export async function readPowerPointBinary(storage: Storage, context: ReaderCont
   let masterEnd = 0;
   // A container's records follow its header, so one pass visits them all.
   for (let at = 0; at + HEADER_BYTES <= stream.length; ) {
-    const [flags, type] = [stream.readUInt16LE(at), stream.readUInt16LE(at + 2)];
+    const flags = stream.readUInt16LE(at);
+    const type = stream.readUInt16LE(at + 2);
     const end = at + HEADER_BYTES + stream.readUInt32LE(at + 4);
     if (end > stream.length) throw new UnreadableError('damaged');
     const data = stream.subarray(at + HEADER_BYTES, end);

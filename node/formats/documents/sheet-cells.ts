@@ -6,7 +6,10 @@ export function createCellTextCollector() {
   let beforeLastRun = '';
   return {
     close(name: string, content: string): void {
-      if (name === 't' || name === 'v') [beforeLastRun, text] = [text, text + content];
+      if (name === 't' || name === 'v') {
+        beforeLastRun = text;
+        text = text + content;
+      }
       if (name === 'rPh') text = beforeLastRun;
     },
     take(): string {

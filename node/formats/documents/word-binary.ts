@@ -5,8 +5,11 @@ import { reportPictures } from './office-art.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const WORD_97 = 0xc0;
-const [IS_ENCRYPTED, USES_TABLE_1, IS_COMPRESSED] = [0x01_00, 0x02_00, 0x40_00_00_00];
-const [CLX_POSITION, CLX_SIZE] = [0x1a2, 0x1a6];
+const IS_ENCRYPTED = 0x01_00;
+const USES_TABLE_1 = 0x02_00;
+const IS_COMPRESSED = 0x40_00_00_00;
+const CLX_POSITION = 0x1a2;
+const CLX_SIZE = 0x1a6;
 
 export function readWordBinary(storage: Storage, context: ReaderContext): void {
   const document = readOleStream(storage, 'worddocument');

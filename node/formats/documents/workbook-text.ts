@@ -28,13 +28,15 @@ export function formatCellNumber(stored: string, format = ''): string {
 export function createCellWriter(
   context: ReaderContext,
 ): (row: number, column: number, text: string) => void {
-  let [lastRow, lastColumn] = [-1, 0];
+  let lastRow = -1;
+  let lastColumn = 0;
   return (row, column, text) => {
     if (text === '') return;
     const tabs = row === lastRow ? Math.max(1, column - lastColumn) : column;
     const gap = '\t'.repeat(Math.min(Math.max(0, tabs || 0), COLUMNS_MAX));
     context.write((row === lastRow || lastRow < 0 ? gap : `\n${gap}`) + text.replace(/[\t\r\n]+/g, ' '));
-    [lastRow, lastColumn] = [row, column];
+    lastRow = row;
+    lastColumn = column;
   };
 }
 
@@ -69,11 +71,19 @@ export function createWorkbookReader(
     readSheet(xml) {
       const writeCell = createCellWriter(context);
       const extraText = new Set<string>();
-      let [row, column, type, style] = [0, -1, 'n', 0];
+      let row = 0;
+      let column = -1;
+      let type = 'n';
+      let style = 0;
       parseXml(xml, {
         open(name, { r, t = 'n', s }) {
-          if (name === 'row') [row, column] = [row + 1, -1];
-          if (name === 'c') [column, type, style] = [r ? parseColumnIndex(r) : column + 1, t, Number(s ?? 0)];
+          if (name === 'row') {
+            row = row + 1;
+            column = -1;
+          }
+          if (name === 'c') column = r ? parseColumnIndex(r) : column + 1;
+          type = t;
+          style = Number(s ?? 0);
         },
         close(name, content) {
           if (name === 'c') writeCell(row, column, formatCell(text.take(), type, style));

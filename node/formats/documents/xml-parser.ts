@@ -46,7 +46,8 @@ export function createXmlParser(handler: XmlHandler): Parser {
 
 /** Parses a part of an office document, which is in UTF-8 or UTF-16, without decoding all of it at once. */
 export function parseXml(bytes: Buffer, handler: XmlHandler): void {
-  const [parser, decoder] = [createXmlParser(handler), new TextDecoder(detectTextEncoding(bytes) ?? 'utf-8')];
+  const parser = createXmlParser(handler);
+  const decoder = new TextDecoder(detectTextEncoding(bytes) ?? 'utf-8');
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
     parser.write(decoder.decode(bytes.subarray(at, at + CHUNK_BYTES), { stream: true }));
   parser.end();

@@ -7,7 +7,8 @@ import { asBuffer } from '#domain/formats/mime/text.ts';
 import { findArchiveOffset } from './file-type.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
-const [STORED, DEFLATED] = [0, 8];
+const STORED = 0;
+const DEFLATED = 8;
 const ENTRIES_MAX = 20_000;
 const END_RECORD_BYTES = 22;
 
@@ -86,7 +87,8 @@ async function readEntries(zip: Buffer): Promise<ZipEntry[]> {
   const entries: ZipEntry[] = [];
   try {
     for await (const entry of archive.eachEntry()) {
-      const [name, sizeBytes] = [entryName(entry), entry.uncompressedSize];
+      const name = entryName(entry);
+      const sizeBytes = entry.uncompressedSize;
       if (sizeBytes > 0 || !name.endsWith('/'))
         entries.push({ name, sizeBytes, content: (context) => readContent(entry, context) });
     }

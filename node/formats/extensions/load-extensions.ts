@@ -82,7 +82,8 @@ function selfTestCipher(cipher: ExtensionCipher): string | null {
 
 function checkRoundTrip(cipher: ExtensionCipher, content: Buffer): string | null {
   const { authenticated, keyBytes, nonceBytes } = cipher;
-  const [key, nonce] = [randomBytes(keyBytes), randomBytes(nonceBytes)];
+  const key = randomBytes(keyBytes);
+  const nonce = randomBytes(nonceBytes);
   const encryptor = cipher.encrypt(key, nonce);
   const half = content.length >> 1;
   const chunks = [encryptor.update(content.subarray(0, half)), encryptor.update(content.subarray(half))];

@@ -144,7 +144,8 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
 
 /** Measures the processor time that a process uses from now on, or the elapsed time if the system has no `/proc`. */
 function startCpuClock(pid: number | undefined): () => number {
-  const [startMs, before] = [performance.now(), readCpuTimeMs(pid)];
+  const startMs = performance.now();
+  const before = readCpuTimeMs(pid);
   let usedMs = 0;
   return () => {
     const elapsedMs = performance.now() - startMs;

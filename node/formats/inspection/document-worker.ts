@@ -72,7 +72,8 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
 }
 
 async function listTypes({ bytes, limits: left }: DocumentRequest): Promise<DocumentResult> {
-  const [types, causes] = [new Set<string>(), new Set<UnreadableCause>()];
+  const types = new Set<string>();
+  const causes = new Set<UnreadableCause>();
   await readDocument(bytes, left, {
     text() {},
     reportUnreadable: (cause) => void causes.add(cause),

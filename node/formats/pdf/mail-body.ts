@@ -131,7 +131,9 @@ class BodyWriter {
     if (value === 'text/html') {
       const { labels, width, height } = this.#style;
       const converted = htmlToBlocks(text, {
-        ...{ width, height, links: this.links },
+        width,
+        height,
+        links: this.links,
         placeholder: (source, alt) =>
           imagePlaceholder(findPartByCid(source.trim(), content.pictures), alt, labels),
         picture: (source) => this.pictures.find(source, content.pictures),

@@ -16,7 +16,11 @@ const CARRIED_OVER = /^(?:DNS|Domains|NTP|IPv6AcceptRA|LinkLocalAddressing) *=[^
 
 const renderLinkFile = ({ name, dhcp, addresses, routes }: LinkSettings, previous = ''): string =>
   renderFile(
-    ...['[Match]', `Name=${name}`, '', '[Network]', `DHCP=${dhcp ? 'ipv4' : 'no'}`],
+    '[Match]',
+    `Name=${name}`,
+    '',
+    '[Network]',
+    `DHCP=${dhcp ? 'ipv4' : 'no'}`,
     ...(addresses.length > 0 ? ['ConfigureWithoutCarrier=yes'] : []),
     ...(previous.match(CARRIED_OVER) ?? []),
     ...addresses.map((address) => `Address=${address}`),

@@ -66,7 +66,8 @@ export async function findAlignedSignature(
 function protectsStructure({ signingHeaders }: SignatureResult, entity: MimeEntity): boolean {
   if (fieldsNamed(entity.header, 'content-type').length > 1) return false;
   if (/(?:^|:)\s*content-type\s*(?::|$)/i.test(signingHeaders?.keys ?? '')) return true;
-  const [first, last] = [entity.children[0], entity.children.at(-1)];
+  const first = entity.children[0];
+  const last = entity.children.at(-1);
   if (!first || !last) return true;
   return first.start - entity.bodyStart <= PREAMBLE_BYTES_MAX && entity.end - last.end <= EPILOGUE_BYTES_MAX;
 }

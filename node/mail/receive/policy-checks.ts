@@ -120,8 +120,15 @@ export async function checkRcptTo(
 
 /** Private addresses have no public DNS names. They are the gateway itself, relaying between organisations, or a NAT router. */
 const isPrivate = createPeerMatcher([
-  ...['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', '100.64.0.0/10'],
-  ...['::1/128', 'fc00::/7', 'fe80::/10'],
+  '127.0.0.0/8',
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '169.254.0.0/16',
+  '100.64.0.0/10',
+  '::1/128',
+  'fc00::/7',
+  'fe80::/10',
 ]);
 
 async function checkDns(

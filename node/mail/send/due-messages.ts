@@ -60,10 +60,8 @@ export function createDueIndex({ journal, destinations, longestWaitMs }: DuePort
   }
 
   function advanceTo(nowMs: number): void {
-    const [from, to] = [
-      checkedMs === null ? Number.POSITIVE_INFINITY : bucketIndex(checkedMs),
-      bucketIndex(nowMs),
-    ];
+    const from = checkedMs === null ? Number.POSITIVE_INFINITY : bucketIndex(checkedMs);
+    const to = bucketIndex(nowMs);
     checkedMs = nowMs;
     if (to < from || to - from > BUCKETS_SKIPPED_MAX) {
       for (const collection of [buckets, ready, readyHeld, parked]) collection.clear();

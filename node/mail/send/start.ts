@@ -101,7 +101,14 @@ export async function startSending(
   const webmail = await openWebmailRoutes(layout.queueWebmail, openBox, log);
   const queueFilePath = (queueId: string): string => `${layout.queueReady}/${queueFileName(queueId)}`;
   const resultSettlement = createSettlement({
-    ...{ journal, trace, now, queueFilePath, spares, progress, clock, log },
+    journal,
+    trace,
+    now,
+    queueFilePath,
+    spares,
+    progress,
+    clock,
+    log,
     enqueueFollowUps: (followUps) =>
       writer.write(followUps.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
     enqueueReport: reportEnqueuer(
@@ -153,7 +160,11 @@ export async function startSending(
   const retryWebmail = (server?: string): void =>
     deliveryScheduler.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const poller = await startWebmailPoller({
-    ...{ layout, now, log, dial: dialHost, onReachable: retryWebmail },
+    layout,
+    now,
+    log,
+    dial: dialHost,
+    onReachable: retryWebmail,
     gateway: settings.node,
   });
   webmail.subscribe((file) => {

@@ -31,13 +31,11 @@ export const start: StartProcess = async (context) => {
   const ocsp = createIpcClient<OcspPort>(layout.ocspSocket);
   const server = await startServer(
     {
-      ...{
-        settings: settings.publish,
-        drill: createDrillResponder(settings.node, layout, log),
-        keys,
-        lookUp,
-        log,
-      },
+      settings: settings.publish,
+      drill: createDrillResponder(settings.node, layout, log),
+      keys,
+      lookUp,
+      log,
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
       handleOcsp: (request) => ocsp.call('answer', { request }),
       lookUpStatus: rateLimitedLookup((error) => log.warn({ error: error.message }, 'OCSP request failed')),

@@ -31,7 +31,12 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
   const isClosed = status === 'closed';
   const hasOwnPassword = account.chosenAt !== null;
   return {
-    ...{ v: 1, mailbox: name, publicKey, language, isClosed, changes: version },
+    v: 1,
+    mailbox: name,
+    publicKey,
+    language,
+    isClosed,
+    changes: version,
     // `series` is the password version. A higher one invalidates the password that the server has.
     series: isClosed ? (unpublishedVersion ?? version) : passwordVersion,
     lock: isClosed || hasOwnPassword ? null : encryptedPrivateKey,
@@ -70,7 +75,12 @@ export async function queueForMailbox(
     const spoolId = `${node}.0.webmail-record`;
     const delivery = buildDelivery(server);
     const header: QueueHeader = {
-      ...{ v: 1, spoolId, traceId: spoolId, createdAtMs: nowMs, zone: 'outside', kind: 'notice' },
+      v: 1,
+      spoolId,
+      traceId: spoolId,
+      createdAtMs: nowMs,
+      zone: 'outside',
+      kind: 'notice',
       expiresAtMs: nowMs + RECORD_LIFETIME_MS,
       queueId: buildQueueId(spoolId, 0, [JSON.stringify(delivery), server, String(nowMs)]),
       envelope: {

@@ -162,7 +162,8 @@ async function applyToAccounts(
 ): Promise<ChangeResult> {
   let isDone = false;
   for (const account of visibleAccounts(await loadAccounts(ports, address))) {
-    const [stream, accountMeta] = [accountStream(account), metaForAccount(meta, account)];
+    const stream = accountStream(account);
+    const accountMeta = metaForAccount(meta, account);
     const { kind } = await execute(ports.ledger, webmailAccountDecider, stream, command, accountMeta);
     isDone ||= kind === 'done';
   }

@@ -66,7 +66,12 @@ export function openAccount(
       const name = mailboxName(created.name, suffix);
       return {
         type: 'OpenWebmailAccount',
-        ...{ address, name, suffix, lock: created.lock, ...firstMessage, at: meta.atMs },
+        address,
+        name,
+        suffix,
+        lock: created.lock,
+        ...firstMessage,
+        at: meta.atMs,
         publicKey: toBase64Url(created.publicKey),
         key: toRecordedSecret(created.key),
         password: toRecordedSecret(created.password),

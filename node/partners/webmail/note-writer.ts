@@ -14,7 +14,10 @@ export type WriteNote = (note: Note) => void;
 
 /** The note for a message that is deleted unread, so that its sender is notified. `about` is its encrypted metadata. */
 export const expiredUnreadNote = (mailbox: string, { name, about }: ItemRow, atMs: number): Note => ({
-  ...{ note: 'ended', mailbox, item: name, atMs },
+  note: 'ended',
+  mailbox,
+  item: name,
+  atMs,
   ...(about && { about }),
 });
 

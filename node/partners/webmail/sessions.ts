@@ -158,18 +158,17 @@ export function startSessions(deps: SessionDeps): Sessions {
     const key = randomBytes(32).toString('base64url');
     const handle: SessionHandle = { kind: 'begun', id, socket, key };
     const session: Session = {
-      ...{
-        id,
-        mailbox,
-        account,
-        ownCounter,
-        network,
-        begun: handle,
-        process: child,
-        state: 'checking',
-        browser: '',
-      },
-      ...{ series: row?.record.series ?? 0, chosenAtMs: passwordChosenAtMs(row) },
+      id,
+      mailbox,
+      account,
+      ownCounter,
+      network,
+      begun: handle,
+      process: child,
+      state: 'checking',
+      browser: '',
+      series: row?.record.series ?? 0,
+      chosenAtMs: passwordChosenAtMs(row),
       methods: [],
       afterRemoval: row?.record.secondRemoved ?? 0,
     };

@@ -95,8 +95,17 @@ export const start: StartProcess = async (processContext) => {
     hosts,
     pageEndsAtMs: () =>
       currentCertificate && new X509Certificate(currentCertificate.cert).validToDate.getTime(),
-    ...{ identity, pairing, store, failed, outbox: { ...outbox, list }, requests, sweep, log, time },
-    ...{ freeBytesMin: webmail.freeBytesMin, changeAccess: createAccessChanger(store, writeNote) },
+    identity,
+    pairing,
+    store,
+    failed,
+    outbox: { ...outbox, list },
+    requests,
+    sweep,
+    log,
+    time,
+    freeBytesMin: webmail.freeBytesMin,
+    changeAccess: createAccessChanger(store, writeNote),
     address: webmail.linkAddress,
     port: webmail.linkPort,
     onSettings(received) {
@@ -115,7 +124,13 @@ export const start: StartProcess = async (processContext) => {
     limits: () => shared?.limits,
   });
   const sessions = startSessions({
-    ...{ context, store, failedSignIns: failed, writeNote, receiver, isGatewayConnected, relay },
+    context,
+    store,
+    failedSignIns: failed,
+    writeNote,
+    receiver,
+    isGatewayConnected,
+    relay,
     shared: () => shared,
     clockLagMs: () => (time.now() ?? Date.now()) - Date.now(),
   });

@@ -169,7 +169,8 @@ function selectBest(
   return candidates
     .filter(({ certificate }) => certificate.facts.usages.includes(usage))
     .sort((a, b) => {
-      const [rankA, rankB] = [rank(a), rank(b)];
+      const rankA = rank(a);
+      const rankB = rank(b);
       return rankB.map((value, i) => value - rankA[i]!).find((difference) => difference !== 0) ?? 0;
     })[0];
 }

@@ -158,7 +158,8 @@ class SerialIndex {
   }
 
   #grow(): void {
-    const [positions, hashes] = [this.#positions, this.#hashes];
+    const positions = this.#positions;
+    const hashes = this.#hashes;
     this.#positions = new Float64Array(positions.length * 2);
     this.#hashes = new Uint32Array(hashes.length * 2);
     for (const [slot, position] of positions.entries())

@@ -68,7 +68,8 @@ export function createClockWatch(
   let steps: readonly { deltaMs: number; latestMs: number; seenMs: number }[] = [];
 
   function currentSteps(): typeof steps {
-    const [wallMs, seenMs] = [nowMs(), elapsedMs()];
+    const wallMs = nowMs();
+    const seenMs = elapsedMs();
     const deltaMs = wallMs - seenMs - originMs;
     originMs += deltaMs;
     if (Math.abs(deltaMs) > CLOCK_TOLERANCE_MS)

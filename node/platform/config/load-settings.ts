@@ -72,7 +72,8 @@ function parseSettings(
   const data = dataFolder(settingsSchema.shape.data.safeParse(valueAt(fileValues, ['data'])).data ?? '');
   const { merged, names: shared } = mergeShared(fileValues, values ?? readSharedFile(data).values);
   const formatLocation = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
-    const [entry, fullPath] = [path.join('.') || '(top)', [...path, ...unknownKey]];
+    const entry = path.join('.') || '(top)';
+    const fullPath = [...path, ...unknownKey];
     const isShared = shared.some((sharedName) => `${fullPath.join('.')}.`.startsWith(`${sharedName}.`));
     return isShared && valueAt(fileValues, fullPath) === undefined
       ? `shared setting ${entry}`

@@ -94,7 +94,9 @@ async function search(
 ): Promise<{ entries: DirectoryEntry[]; references: readonly string[] }> {
   const { base, scope, filter, attributes, entriesMax } = query;
   const options = {
-    ...{ scope, filter: decodeUtf8Escapes(stripFilterWhitespace(filter)), attributes: [...attributes] },
+    scope,
+    filter: decodeUtf8Escapes(stripFilterWhitespace(filter)),
+    attributes: [...attributes],
     explicitBufferAttributes: new EveryAttribute(),
   };
   return withDirectory(query, allowed, signal, async (client) => {

@@ -45,7 +45,8 @@ function parseVersion1(bytes: Buffer): ParsedHeader {
   const length = end + 2;
   if (/^PROXY UNKNOWN( |$)/.test(line)) return { kind: 'header', length, conveyed: null };
   const [, version, source = '', destination = '', sourcePort, destinationPort] = V1_TCP.exec(line) ?? [];
-  const [remotePort, localPort] = [Number(sourcePort), Number(destinationPort)];
+  const remotePort = Number(sourcePort);
+  const localPort = Number(destinationPort);
   const isValid =
     [source, destination].every((address) => isIP(address) === Number(version)) &&
     Math.max(remotePort, localPort) <= 0xffff;

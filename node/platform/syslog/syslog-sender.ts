@@ -27,7 +27,9 @@ export function createSyslogSender(
 ): SyslogSender {
   const waiting: SyslogMessage[] = [];
   const closed = new AbortController();
-  let [waitingChars, dropped, retryMs] = [0, 0, RETRY_MS_MIN];
+  let waitingChars = 0;
+  let dropped = 0;
+  let retryMs = RETRY_MS_MIN;
   let link: SyslogLink | null = null;
   let problem: string | null = null;
   let running: Promise<void> | null = null;

@@ -110,7 +110,9 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
     if (timer) clearTimeout(timer);
     timer = null;
     if (lines.length === 0) return;
-    const [batch, chars, sinceMs] = [lines, batchChars, batchStartMs];
+    const batch = lines;
+    const chars = batchChars;
+    const sinceMs = batchStartMs;
     lines = [];
     batchChars = 0;
     void writing.run(async () => {

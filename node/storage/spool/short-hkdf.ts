@@ -9,7 +9,8 @@ import { hash } from 'node:crypto';
 const BLOCK_BYTES = 64; // The block size of SHA-256.
 const HASH_BYTES = 32;
 const TEXT_BYTES_MAX = 128;
-const [INNER, OUTER] = [0x36, 0x5c]; // RFC 2104 §2
+const INNER = 0x36;
+const OUTER = 0x5c; // RFC 2104 §2
 
 /** Zeroed after each use. */
 const scratch = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);

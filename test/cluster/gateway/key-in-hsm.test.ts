@@ -46,7 +46,8 @@ function contentOf(path: string): Buffer {
 
 /** Simulates an unplugged device. */
 function takeTokensAway(): () => void {
-  const [here, away] = [join(soft.folder, 'tokens'), join(soft.folder, 'away')];
+  const here = join(soft.folder, 'tokens');
+  const away = join(soft.folder, 'away');
   renameSync(here, away);
   mkdirSync(here);
   return () => {
@@ -57,7 +58,8 @@ function takeTokensAway(): () => void {
 /** Leaves the gateway stopped, with a data folder restored entirely from its backup. */
 async function loseAndRestore(): Promise<void> {
   const sealgate = async (...words: string[]) => (await succeeds(cli(gateway.settingsFile, ...words))).out;
-  const [key, place] = [join(gateway.folder, 'backup.key'), join(gateway.folder, 'backups')];
+  const key = join(gateway.folder, 'backup.key');
+  const place = join(gateway.folder, 'backups');
   mkdirSync(place);
   const [publicKey = ''] = /age1\w+/.exec(await sealgate('backup', 'new-key', '--out', key)) ?? [];
   await sealgate(
@@ -99,7 +101,8 @@ describe('a gateway with an HSM', () => {
     await loseAndRestore();
     const giveBack = takeTokensAway();
     await gateway.start();
-    const [alice, bob] = ['alice@example.org', 'bob@partner.example'];
+    const alice = 'alice@example.org';
+    const bob = 'bob@partner.example';
     const mail = `From: ${bob}\r\nTo: ${alice}\r\nSubject: waits\r\nMessage-ID: <w@partner.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
     assert.match(await submit(gateway.outsidePort, { from: bob, to: [alice], mail }), /^250/);
     const waits = async () =>

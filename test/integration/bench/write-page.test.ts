@@ -23,7 +23,10 @@ function scratchRepository(t: TestContext) {
   const ran: string[] = [];
   const write = (failing = '', changes: Partial<PageRun> = {}) =>
     writePage({
-      ...{ root, all: ['one', 'two'], asked: [], env: {} },
+      root,
+      all: ['one', 'two'],
+      asked: [],
+      env: {},
       async measure(name) {
         ran.push(name);
         return name === failing ? null : [figureOf('P22', `${name} in run ${ran.length}`, 'ms', [2])];

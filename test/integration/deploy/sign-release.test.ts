@@ -9,11 +9,9 @@ import { type Build, sha256File, writeProvenance } from '../../../deploy/debian/
 import { resolveSource } from '../../../deploy/debian/source.ts';
 import { checkRelease } from '../../../deploy/release/check-release.ts';
 
-const [PACKAGE, ARCHIVE, DISK] = [
-  'sealgate_1.0_amd64.deb',
-  'sealgate_1.0_amd64.tar',
-  'sealgate_1.0_amd64.raw',
-];
+const PACKAGE = 'sealgate_1.0_amd64.deb';
+const ARCHIVE = 'sealgate_1.0_amd64.tar';
+const DISK = 'sealgate_1.0_amd64.raw';
 const MAINTAINER = 'maintainer@example.org';
 const source = resolveSource({ commit: 'HEAD', version: '1.0' });
 const home = mkdtempSync(join(tmpdir(), 'sealgate-sign-'));
@@ -44,7 +42,8 @@ function list(folder: string, name: string): void {
 
 /** Changes the package, and its line in SHA256SUMS to match. */
 function replacePackage(folder: string): void {
-  const [file, sums] = [join(folder, PACKAGE), join(folder, 'SHA256SUMS')];
+  const file = join(folder, PACKAGE);
+  const sums = join(folder, 'SHA256SUMS');
   const former = sha256File(file);
   appendFileSync(file, 'changed');
   writeFileSync(sums, readFileSync(sums, 'utf8').replace(former, sha256File(file)));

@@ -4,7 +4,9 @@ import { describe, it } from 'node:test';
 import ts from 'typescript';
 import { wireSchemas } from '../../../deploy/generate/wire-schemas.ts';
 
-const [text, number, nothing] = [{ type: 'string' }, { type: 'number' }, { type: 'null' }];
+const text = { type: 'string' };
+const number = { type: 'number' };
+const nothing = { type: 'null' };
 const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 
 const CARRIED: Readonly<Record<string, object>> = {

@@ -24,7 +24,8 @@ export function containerNetwork(): ContainerNetwork {
   const hosts = new Map<string, NetworkHost>();
   const spaceOf = (name: string): string => `sealgate-${process.pid}-${name}`;
   function add(name: string, address: string, link: () => void): NetworkHost {
-    const [space, host] = [spaceOf(name), { address, path: `/run/netns/${spaceOf(name)}` }];
+    const space = spaceOf(name);
+    const host = { address, path: `/run/netns/${spaceOf(name)}` };
     ip(`netns add ${space}`);
     hosts.set(name, host);
     link();

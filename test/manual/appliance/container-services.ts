@@ -86,7 +86,10 @@ export function containerServices(network: ContainerNetwork) {
     return stdout.trim();
   }
   const runWords = (name: string): string[] => [
-    ...[...LIMITS, ...names, '--log-driver=k8s-file', `--network=ns:${network.host(name).path}`],
+    ...LIMITS,
+    ...names,
+    '--log-driver=k8s-file',
+    `--network=ns:${network.host(name).path}`,
     ...optionsOf(services[name]!),
   ];
   return {

@@ -9,8 +9,19 @@ import { until } from '#test/support/gateway/until.ts';
 
 /** What the package needs and recommends, and what the tests use. */
 const PACKAGES = [
-  ...['systemd', 'systemd-sysv', 'dbus', 'adduser', 'init-system-helpers', 'debconf', 'libstdc++6', 'acl'],
-  ...['etcd-server', 'iproute2', 'curl', 'openssl', 'softhsm2'],
+  'systemd',
+  'systemd-sysv',
+  'dbus',
+  'adduser',
+  'init-system-helpers',
+  'debconf',
+  'libstdc++6',
+  'acl',
+  'etcd-server',
+  'iproute2',
+  'curl',
+  'openssl',
+  'softhsm2',
 ];
 const START_MS = 120_000;
 const STOP_MS = 300_000;

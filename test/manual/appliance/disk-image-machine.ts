@@ -46,9 +46,14 @@ function processor(): string[] {
 
 function wordsFor(folder: string, { firmware, isPartitioned }: Hardware): string[] {
   const uefi = [
-    ...['-machine', 'q35,smm=on', '-global', 'driver=cfi.pflash01,property=secure,value=on'],
-    ...['-drive', `if=pflash,format=raw,readonly=on,file=${OVMF}/OVMF_CODE_4M.ms.fd`],
-    ...['-drive', `if=pflash,format=raw,file=${folder}/variables.fd`],
+    '-machine',
+    'q35,smm=on',
+    '-global',
+    'driver=cfi.pflash01,property=secure,value=on',
+    '-drive',
+    `if=pflash,format=raw,readonly=on,file=${OVMF}/OVMF_CODE_4M.ms.fd`,
+    '-drive',
+    `if=pflash,format=raw,file=${folder}/variables.fd`,
   ];
   const cut = [
     '-chardev',
@@ -58,15 +63,23 @@ function wordsFor(folder: string, { firmware, isPartitioned }: Hardware): string
   ];
   return [
     ...processor(),
-    ...['-m', '3072', '-display', 'none', '-device', 'virtio-rng-pci'],
-    ...['-serial', 'stdio', '-qmp', `unix:${folder}/qmp,server=on,wait=off`],
+    '-m',
+    '3072',
+    '-display',
+    'none',
+    '-device',
+    'virtio-rng-pci',
+    '-serial',
+    'stdio',
+    '-qmp',
+    `unix:${folder}/qmp,server=on,wait=off`,
     // Also covers two kinds of disk and network card.
-    ...[
-      '-drive',
-      `format=raw,cache=unsafe,if=${firmware === 'uefi' ? 'virtio' : 'ide'},file=${folder}/disk.raw`,
-    ],
-    ...['-netdev', 'user,id=net,restrict=on,ipv6=off'],
-    ...['-device', `${firmware === 'uefi' ? 'virtio-net-pci' : 'e1000'},netdev=net,romfile=`],
+    '-drive',
+    `format=raw,cache=unsafe,if=${firmware === 'uefi' ? 'virtio' : 'ide'},file=${folder}/disk.raw`,
+    '-netdev',
+    'user,id=net,restrict=on,ipv6=off',
+    '-device',
+    `${firmware === 'uefi' ? 'virtio-net-pci' : 'e1000'},netdev=net,romfile=`,
     ...(firmware === 'uefi' ? uefi : []),
     ...(isPartitioned ? cut : []),
   ];
@@ -100,7 +113,8 @@ export function virtualMachine(image: string, hardware: Hardware): VirtualMachin
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const gone = once(qemu, 'exit');
-  let [raw, readUpTo] = ['', 0];
+  let raw = '';
+  let readUpTo = 0;
   qemu.stdout.setEncoding('latin1').on('data', (text: string) => {
     raw += text;
     if (process.env.SHOW_CONSOLE) process.stderr.write(stripVTControlCharacters(text));

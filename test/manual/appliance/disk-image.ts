@@ -127,7 +127,8 @@ describe('the disk image', () => {
 });
 
 describe('a machine with UEFI, Secure Boot and DHCP', () => {
-  const [own, root] = [randomBytes(15).toString('base64url'), randomBytes(12).toString('hex')];
+  const own = randomBytes(15).toString('base64url');
+  const root = randomBytes(12).toString('hex');
   let machine: VirtualMachine;
   let browser: TestBrowser;
   let first: Screen;

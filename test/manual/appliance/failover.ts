@@ -7,7 +7,8 @@ import { type SubnetMachine, subnet } from '#test/support/subnet.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
-const [HOST, ADDRESS] = ['192.0.2.10', '192.0.2.10/24'];
+const HOST = '192.0.2.10';
+const ADDRESS = '192.0.2.10/24';
 const REASON = '--reason test';
 const FAILOVER_MS = 10_000;
 
@@ -43,7 +44,8 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   /** Returns the former holder. */
   async function failOver(t: TestContext, command: string): Promise<(typeof pair)[number]> {
     await bothReady();
-    const [from, to] = [holder(), standby()];
+    const from = holder();
+    const to = standby();
     const startedMs = performance.now();
     const done = from.start(command.replace('NAME', from.name));
     await until(
@@ -60,7 +62,8 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   before(async () => {
     const file = debianPackage({ quick: true });
     for (const number of [1, 2]) {
-      const [name, link] = [`gateway-${number}`, network.add(`192.0.2.${number}/24`)];
+      const name = `gateway-${number}`;
+      const link = network.add(`192.0.2.${number}/24`);
       const machine = await installedGateway({ network: link.namespace, more: ['keepalived'] });
       pair.push({ ...machine, name, link });
       machine.install(file);
@@ -145,7 +148,8 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
 
   it('takes part again after a reboot', async () => {
     await bothReady();
-    const [rebooted, other] = [holder(), standby()];
+    const rebooted = holder();
+    const other = standby();
     await rebooted.reboot();
     await bothReady();
     assert.ok(isServedBy(other.name));

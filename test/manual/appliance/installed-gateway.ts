@@ -63,7 +63,10 @@ export async function installedGateway(
   const ready = (): Promise<void> => waitForOutput('sealgate status', isReady);
   return {
     ...machine,
-    ...{ journal, write, says, ready },
+    journal,
+    write,
+    says,
+    ready,
     install(file) {
       copyFileSync(file, join(folder, 'root/sealgate.deb'));
       return run('DEBIAN_FRONTEND=noninteractive dpkg -i --force-confold /root/sealgate.deb 2>&1');

@@ -93,7 +93,8 @@ async function onTwoDisks(): Promise<void> {
 }
 
 async function upgrade(n: number): Promise<void> {
-  const [gateway, other] = [gateways[n - 1]!, gateways[2 - n]!];
+  const gateway = gateways[n - 1]!;
+  const other = gateways[2 - n]!;
   await onTwoDisks();
   await gateway.stop();
   await acceptMessage(other, `during-${n}`, ['ann@example.org']);

@@ -35,8 +35,11 @@ it('the package, its SBOM and its provenance are reproducible', {
   const packages = [
     build('a', '022', { TZ: 'UTC', LC_ALL: 'C' }),
     build('another place/größer', '077', {
-      ...{ TZ: 'Pacific/Kiritimati', LC_ALL: 'tr_TR.UTF-8', LANGUAGE: 'de' },
-      ...{ NODE_ENV: 'development', DPKG_DEB_THREADS_MAX: '1' },
+      TZ: 'Pacific/Kiritimati',
+      LC_ALL: 'tr_TR.UTF-8',
+      LANGUAGE: 'de',
+      NODE_ENV: 'development',
+      DPKG_DEB_THREADS_MAX: '1',
     }),
   ];
   const [first, second] = packages.map((file) => {

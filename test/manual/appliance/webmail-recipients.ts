@@ -69,8 +69,17 @@ export function webmailRecipients(namespace: string, address: string, logs: () =
   ): string {
     const cookies = inFolder(`cookies-${recipient}`);
     const { stdout, stderr } = curl(
-      ...['--location', '--connect-timeout', '2', '--cookie', cookies, '--cookie-jar', cookies],
-      ...['--cacert', inFolder('certificate.pem'), '--resolve', `${WEBMAIL_NAME}:443:${server}`],
+      '--location',
+      '--connect-timeout',
+      '2',
+      '--cookie',
+      cookies,
+      '--cookie-jar',
+      cookies,
+      '--cacert',
+      inFolder('certificate.pem'),
+      '--resolve',
+      `${WEBMAIL_NAME}:443:${server}`,
       ...Object.entries(form).flatMap(([name, value]) => ['--data-urlencode', `${name}=${value}`]),
       `https://${WEBMAIL_NAME}${path}`,
     );

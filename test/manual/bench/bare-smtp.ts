@@ -38,12 +38,17 @@ function dropLast(pieces: Buffer[], bytes: number): void {
 async function serve(socket: Socket, accept: Accept): Promise<void> {
   let envelope = { from: '', to: [] as string[] };
   let pieces: Buffer[] | null = null;
-  let [partialLine, before] = ['', NOTHING];
+  let partialLine = '';
+  let before = NOTHING;
   const replyTo = (line: string): string => {
-    const [verb, address = ''] = [line.slice(0, 4).toUpperCase(), /<(.*?)>/.exec(line)?.[1]];
+    const verb = line.slice(0, 4).toUpperCase();
+    const address = /<(.*?)>/.exec(line)?.[1] ?? '';
     if (verb === 'MAIL') envelope = { from: address, to: [] };
     if (verb === 'RCPT') envelope.to.push(address);
-    if (verb === 'DATA') [pieces, before] = [[], NOTHING];
+    if (verb === 'DATA') {
+      pieces = [];
+      before = NOTHING;
+    }
     const replies: Record<string, string> = {
       EHLO: '250-bench.example\r\n250-PIPELINING\r\n250 8BITMIME\r\n',
       DATA: '354 Go ahead\r\n',
@@ -62,7 +67,9 @@ async function serve(socket: Socket, accept: Accept): Promise<void> {
       if (end === -1) continue;
       dropLast(content, '.\r\n'.length);
       await accept(envelope, content);
-      [pieces, piece, replies] = [null, piece.subarray(end), '250 Ok\r\n'];
+      pieces = null;
+      piece = piece.subarray(end);
+      replies = '250 Ok\r\n';
     }
     const lines = (partialLine + piece.toString('latin1')).split('\r\n');
     partialLine = lines.pop()!;

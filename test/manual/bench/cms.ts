@@ -31,7 +31,8 @@ interface Identity {
 }
 
 function identity(folder: string, bits: number): Identity {
-  const [key, certificate] = [join(folder, `${bits}.key`), join(folder, `${bits}.der`)];
+  const key = join(folder, `${bits}.key`);
+  const certificate = join(folder, `${bits}.der`);
   const args = `req -x509 -newkey rsa:${bits} -nodes -keyout ${key} -out ${certificate} -outform DER -days 3 -subj /CN=bench`;
   execFileSync('openssl', args.split(' '), { stdio: 'ignore' });
   return { keyPem: readFileSync(key, 'utf8'), certificate: readFileSync(certificate) };
@@ -75,7 +76,8 @@ async function sideBySide(product: () => unknown, anchor: () => unknown): Promis
     for (let i = 0; i < TURN; i++) await action();
     return cpuMs() - start;
   };
-  const [products, anchors]: [number[], number[]] = [[], []];
+  const products: number[] = [];
+  const anchors: number[] = [];
   const end = performance.now() + 2 * ROUND_MS;
   while (performance.now() < end) {
     products.push(await turnMs(product));
@@ -115,7 +117,8 @@ async function threads(who: Identity, count: number): Promise<number> {
 export async function bench(): Promise<BenchRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-'));
   try {
-    const [rsa2048, rsa3072] = [identity(folder, 2048), identity(folder, 3072)];
+    const rsa2048 = identity(folder, 2048);
+    const rsa3072 = identity(folder, 3072);
     const rows = [await againstLimit(rsa2048, 2048), await againstLimit(rsa3072, 3072)];
     const rounds = await alternate(ROUNDS, {
       product: () => threads(rsa2048, 2),

@@ -17,7 +17,8 @@ export async function bench(): Promise<BenchRow[]> {
   const side = await replicatedSide();
   try {
     const bare = new BareWriter(side.bare);
-    const [product, anchor] = [() => side.append(), () => bare.append()];
+    const product = () => side.append();
+    const anchor = () => bare.append();
     for (const commit of [product, anchor]) await eachMs(COMMITS / 4, commit);
     const rounds = await alternate(ROUNDS, {
       product: () => eachMs(COMMITS, product),

@@ -37,7 +37,8 @@ const limitOf = (ms: number): string => (ms < 0.01 ? '–' : (1000 / ms).toFixed
 
 function processRows(kind: Kind, perMessage: Costs, perMb: Costs): Result[] {
   return MAIL_PROCESSES.map((name) => {
-    const [message, mb] = [perMessage.get(name)!, perMb.get(name)!];
+    const message = perMessage.get(name)!;
+    const mb = perMb.get(name)!;
     const cells = {
       mail: kind.title,
       process: `\`${name}\``,
@@ -80,10 +81,11 @@ export async function bench(): Promise<Result[]> {
   await using postfix = await postfixPeer(sink.port);
   const rows: Result[] = [];
   for (const kind of kinds) {
-    const [small, large] = [
-      loadOf(kind, new Array(kind.name === 'pdf-out' ? SMALL_PDFS : SMALL_MESSAGES).fill(TEXT_ONLY_BYTES)),
-      loadOf(kind, new Array(LARGE_MESSAGES).fill(LARGE_BYTES)),
-    ];
+    const small = loadOf(
+      kind,
+      new Array(kind.name === 'pdf-out' ? SMALL_PDFS : SMALL_MESSAGES).fill(TEXT_ONLY_BYTES),
+    );
+    const large = loadOf(kind, new Array(LARGE_MESSAGES).fill(LARGE_BYTES));
     const costsOf = async (load: typeof small): Promise<Costs> => {
       const times = await timesDuring(gateway, () => sendLoad(sink, load));
       return eachTime(times.keys(), (name, part) => times.get(name)![part] / load.messages.length);

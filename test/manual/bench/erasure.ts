@@ -57,7 +57,8 @@ export async function bench(): Promise<BenchRow[]> {
   async function measured(step: string, act: () => Promise<unknown>): Promise<BenchRow[]> {
     for (const [, pid] of pids) resetPeak(pid);
     const cpuMs = (): number => treeTime(gateway.process().pid!);
-    const [cpuBeforeMs, acting] = [cpuMs(), elapsedMs(act)];
+    const cpuBeforeMs = cpuMs();
+    const acting = elapsedMs(act);
     const [calls, messages] = await Promise.all([
       slowestDuring(acting, call, POLL_MS),
       slowestDuring(acting, () => sendLoad(sink, load), POLL_MS),

@@ -26,7 +26,8 @@ interface Sealed {
 }
 
 async function seal(pieces: Iterable<Buffer>): Promise<Sealed> {
-  const [path, nonce] = [join(folder, String(files++)), randomBytes(12)];
+  const path = join(folder, String(files++));
+  const nonce = randomBytes(12);
   const cipher = createCipheriv('aes-256-gcm', KEY, nonce);
   const file = await open(path, 'wx');
   await file.writev(Array.from(pieces, (piece) => cipher.update(piece)));

@@ -118,7 +118,8 @@ function digester({ hashes }: Scheme) {
 }
 
 function* protect(scheme: Scheme, pieces: Iterable<Buffer>): Generator<Buffer> {
-  const [{ key, wrapped }, { pass, digest }] = [scheme.newKey(), digester(scheme)];
+  const { key, wrapped } = scheme.newKey();
+  const { pass, digest } = digester(scheme);
   yield Buffer.from(`Key: ${wrapped.toString('base64')}\r\n\r\n`);
   yield* toBase64(encrypted(scheme.cipher, key, pass(pieces)));
   yield Buffer.from(`=${sign(null, digest(), scheme.signer.privateKey).toString('base64')}\r\n`);
@@ -130,7 +131,8 @@ function* decrypt(scheme: Scheme, pieces: Iterable<Buffer>): Generator<Buffer> {
     let decipher: ReturnType<typeof createDecipheriv> | undefined;
     for (let lines of wholeLines(pieces)) {
       if (decipher === undefined) {
-        const [from, to] = [lines.indexOf('Key: ') + 5, lines.indexOf('\r\n\r\n')];
+        const from = lines.indexOf('Key: ') + 5;
+        const to = lines.indexOf('\r\n\r\n');
         decipher = createDecipheriv(scheme.cipher, scheme.unwrap(fromBase64(lines.subarray(from, to))), IV);
         lines = lines.subarray(to + 4);
       }

@@ -40,8 +40,10 @@ const named =
 
 /** Each Bcc recipient gets a separate ciphertext, which multiplies the work. */
 const blind: Kind = (count, mails) => ({
-  ...{ from: BY_SMIME, to: partners(count), mail: textMessage(BY_SMIME, [BY_SMIME]) },
-  ...{ mails: Math.ceil(mails / 2) },
+  from: BY_SMIME,
+  to: partners(count),
+  mail: textMessage(BY_SMIME, [BY_SMIME]),
+  mails: Math.ceil(mails / 2),
 });
 
 /** Signed by an external sender and verified for internal users. */
@@ -60,7 +62,8 @@ async function encryptedForEach(
   ca: MailAuthority,
   issuer: TestCertificate,
 ): Promise<Kind> {
-  const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 365 * DAY];
+  const notBefore = Date.now() - DAY;
+  const notAfter = Date.now() + 365 * DAY;
   const files = addresses(MOST).map((address) => {
     const { certificate, key } = userCertificate(issuer, {
       name: address,
@@ -105,8 +108,12 @@ async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
     mailTo.set(count, Buffer.from(withCrLf(lines.join('\n'))));
   }
   return (count, mails) => ({
-    ...{ from: PARTNER, to: addresses(count), mail: mailTo.get(count) as Buffer },
-    ...{ mails: Math.ceil(mails / 2), isIncoming: true, arrivesAs: DECRYPTED },
+    from: PARTNER,
+    to: addresses(count),
+    mail: mailTo.get(count) as Buffer,
+    mails: Math.ceil(mails / 2),
+    isIncoming: true,
+    arrivesAs: DECRYPTED,
   });
 }
 

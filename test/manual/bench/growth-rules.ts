@@ -47,7 +47,9 @@ export async function bench(): Promise<BenchRow[]> {
       await publish(stand.gateway, rules);
       await carry(stand, { ...traffic, mails: 1 });
     });
-  const [mail, publication, forwards]: [Costs, Costs, Costs] = [new Map(), new Map(), new Map()];
+  const mail: Costs = new Map();
+  const publication: Costs = new Map();
+  const forwards: Costs = new Map();
   for (const size of SIZES) {
     publication.set(size, await publishing('rules', rulesOf(size)));
     await carry(stand, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.

@@ -19,7 +19,8 @@ export async function bench(): Promise<BenchRow[]> {
   await using stand = await growthStand();
   const { gateway } = stand;
   const traffic = { from: SENDER, to: [PARTNER], mail: textMessage(SENDER, [PARTNER]), mails: MAILS };
-  const [mail, search]: [Costs, Costs] = [new Map(), new Map()];
+  const mail: Costs = new Map();
+  const search: Costs = new Map();
   const timing = { startMs: Date.now() - Math.max(...DAYS) * DAY_MS, everyMs: DAY_MS / MAILS_A_DAY };
   let known = 0;
   await carry(stand, traffic);

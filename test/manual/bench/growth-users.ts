@@ -34,7 +34,8 @@ const between = (from: string, to: string): Traffic => ({
 export async function bench(): Promise<BenchRow[]> {
   await using stand = await growthStand();
   const authority = await trustedAuthority(stand.gateway);
-  const [out, incoming]: [Costs, Costs] = [new Map(), new Map()];
+  const out: Costs = new Map();
+  const incoming: Costs = new Map();
   let known = 0;
   for (const size of SIZES) {
     await record(stand.gateway, known, size, enrolment);

@@ -42,7 +42,9 @@ export async function bench(): Promise<BenchRow[]> {
   const ldif = [`dn: ${STAFF}\nobjectClass: organizationalUnit\n\n`, ...users, ...LEVELS.map(group)];
   const samba = await startSamba(ldif.join(''));
   const settings = {
-    ...{ servers: [samba.secureUrl], authority: samba.certificate, user: AD_ADMIN },
+    servers: [samba.secureUrl],
+    authority: samba.certificate,
+    user: AD_ADMIN,
     seats: { groups: ['House'] },
   };
 

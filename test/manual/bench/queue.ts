@@ -48,9 +48,19 @@ export function fillQueue({ layout }: Gateway, mails: number): void {
     const address = `somebody-${n}@down-${n % 100}.example`;
     const answer = 'mail.down.example:25: ECONNREFUSED';
     const state: QueuedState = {
-      ...{ queueId, spoolId, traceId: spoolId, kind: 'mail', sender: SENDER, queuedAtMs: nowMs - 3_600_000 },
-      ...{ expiresAtMs: nowMs + 86_400_000, attempts: 3, nextAtMs: nowMs + 3_600_000, held: false },
-      ...{ delayTold: false, unreachable: `mail.down.example:25/none`, lastAnswer: answer },
+      queueId,
+      spoolId,
+      traceId: spoolId,
+      kind: 'mail',
+      sender: SENDER,
+      queuedAtMs: nowMs - 3_600_000,
+      expiresAtMs: nowMs + 86_400_000,
+      attempts: 3,
+      nextAtMs: nowMs + 3_600_000,
+      held: false,
+      delayTold: false,
+      unreachable: `mail.down.example:25/none`,
+      lastAnswer: answer,
       recipients: [{ address, state: 'waiting', answer }],
     };
     lines.push(JSON.stringify(state));

@@ -35,7 +35,8 @@ export async function bench(): Promise<BenchRow[]> {
         }
         return (userCount * 1000) / (performance.now() - started);
       };
-      const [made, kept]: [number[], number[]] = [[], []];
+      const made: number[] = [];
+      const kept: number[] = [];
       for (let round = 0; round < ROUNDS; round++) {
         made.push(await issue(AT + 2 * round * HOUR, false));
         kept.push(await issue(AT + (2 * round + 1) * HOUR, true));

@@ -43,8 +43,14 @@ let drafts = 0;
 function draft() {
   const stream = `thing/${drafts++ % 1000}`;
   return {
-    ...{ id: randomUUID(), stream, kind: 'ThingHappened', schema: 1, atMs: 1_770_000_000_000 },
-    ...{ actor: 'operator/ada', reason: '', payload: Buffer.alloc(VALUE_BYTES, 'x') },
+    id: randomUUID(),
+    stream,
+    kind: 'ThingHappened',
+    schema: 1,
+    atMs: 1_770_000_000_000,
+    actor: 'operator/ada',
+    reason: '',
+    payload: Buffer.alloc(VALUE_BYTES, 'x'),
   };
 }
 

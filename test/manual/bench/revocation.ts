@@ -37,7 +37,8 @@ export async function bench(): Promise<BenchRow[]> {
   );
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-'));
   try {
-    const [list, authority] = [join(folder, 'list.der'), join(folder, 'ca.pem')];
+    const list = join(folder, 'list.der');
+    const authority = join(folder, 'ca.pem');
     writeFileSync(list, der);
     writeFileSync(authority, pem(ca.certificate.der));
     const timed = (act: () => unknown): number => {

@@ -57,7 +57,8 @@ export async function bench(): Promise<BenchRow[]> {
   };
   await throughput(load); // Warms up.
   const connection = await bareConnection(gateway.insidePort);
-  const [before, message] = [sink.count(), textMessage(SENDER, [PARTNER])];
+  const before = sink.count();
+  const message = textMessage(SENDER, [PARTNER]);
   const aloneMs = await elapsedMs(() => connection.send({ from: SENDER, to: [PARTNER] }, [message]));
   connection.close();
   assert.ok(aloneMs >= 40, `the syncs of a file and of its folder took only ${aloneMs} ms`);

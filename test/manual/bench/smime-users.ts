@@ -20,8 +20,10 @@ export interface SmimePair {
 }
 
 export function smimePair(ca: MailAuthority, bits: number): SmimePair {
-  const [user, partner] = [`alice${bits}@example.org`, `bob${bits}@partner.example`];
-  const [alice, bob] = [ca.at(`alice${bits}`), ca.at(`bob${bits}`)];
+  const user = `alice${bits}@example.org`;
+  const partner = `bob${bits}@partner.example`;
+  const alice = ca.at(`alice${bits}`);
+  const bob = ca.at(`bob${bits}`);
   const sign = (by: string): string => `cms -sign -signer ${by}.pem -inkey ${by}.key -md sha256`;
   const decrypt = (by: string): string => `cms -decrypt -recip ${by}.pem -inkey ${by}.key`;
   const verify = `cms -verify -CAfile ${ca.at('ca.pem')}`;

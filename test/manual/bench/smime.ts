@@ -29,7 +29,8 @@ export async function bench(): Promise<BenchRow[]> {
   await once(crlServer.listen(0, '127.0.0.1'), 'listening');
   using ca = mailAuthority(`http://127.0.0.1:${(crlServer.address() as AddressInfo).port}/ca.crl`);
   createSmimeUsers(ca);
-  const [short, long] = [smimePair(ca, 2048), smimePair(ca, 3072)];
+  const short = smimePair(ca, 2048);
+  const long = smimePair(ca, 3072);
   await using sink = await countingSink();
   await using gateway = await benchGateway(sink.port, protectedBy('smime'), {
     fetch: { allowPrivate: ['127.0.0.1/32'] },

@@ -31,7 +31,8 @@ export async function slowestDuring(
   probe: () => unknown,
   pauseMs: number,
 ): Promise<number> {
-  let [isDone, slowestMs] = [false, 0];
+  let isDone = false;
+  let slowestMs = 0;
   const end = (): boolean => (isDone = true);
   work.then(end, end);
   for (; !isDone; await wait(pauseMs)) slowestMs = Math.max(slowestMs, await elapsedMs(probe));

@@ -72,7 +72,8 @@ export async function sendLoad({ arrivals }: TimedSink, load: Load): Promise<Tim
   const length = Math.min(load.connections ?? CONNECTIONS, messages.length);
   const connections = await Promise.all(Array.from({ length }, () => bareConnection(load.port)));
   const prefix = `load-${++loads}.`;
-  const [dueMs, ackMs]: [number[], number[]] = [[], []];
+  const dueMs: number[] = [];
+  const ackMs: number[] = [];
   arrivals.length = 0;
   const beganMs = performance.now();
   await Promise.all(

@@ -40,7 +40,10 @@ function recordsOf(
   n: number,
   { startMs, everyMs }: Timing,
 ): Record<'receive' | 'protect' | 'send', object | null> {
-  const [spoolId, atMs, sender, recipient] = [idOfMail(n), startMs + n * everyMs, userAddress(n), partner(n)];
+  const spoolId = idOfMail(n);
+  const atMs = startMs + n * everyMs;
+  const sender = userAddress(n);
+  const recipient = partner(n);
   const isQuarantined = n % QUARANTINE_EVERY === 0;
   const rule = `Rule ${n % 40}`;
   const queueId = `${spoolId}.0`;
@@ -63,22 +66,26 @@ function recordsOf(
       ...connection,
     },
     protect: {
-      ...{
-        event: 'decided',
-        spoolId,
-        atMs: atMs + 20,
-        messageId: `<${messageId(n)}>`,
-        sender,
-        sizeBytes: 9000,
-      },
+      event: 'decided',
+      spoolId,
+      atMs: atMs + 20,
+      messageId: `<${messageId(n)}>`,
+      sender,
+      sizeBytes: 9000,
       ...decided,
       recipients: [{ recipient, rule, reasons, end, why: isQuarantined ? 'held by rule' : '', copies }],
     },
     send: isQuarantined
       ? null
       : {
-          ...{ event: 'delivered', traceId: spoolId, queueId, atMs: atMs + 300, recipients: [recipient] },
-          ...{ nextHop, reply: '250 2.0.0 Ok', tls: null },
+          event: 'delivered',
+          traceId: spoolId,
+          queueId,
+          atMs: atMs + 300,
+          recipients: [recipient],
+          nextHop,
+          reply: '250 2.0.0 Ok',
+          tls: null,
         },
   };
 }

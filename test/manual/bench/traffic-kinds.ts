@@ -49,7 +49,8 @@ const isIncoming = ({ name }: Kind): boolean => name.endsWith('-in');
 const captured = (raw: Buffer): CapturedMail => ({ raw, text: raw.toString('latin1') }) as CapturedMail;
 
 function attachmentInPdf(message: Buffer, password: string): string {
-  const [reader, pdf] = [pdfPartner(), extractPdf(captured(message))];
+  const reader = pdfPartner();
+  const pdf = extractPdf(captured(message));
   try {
     assert.ok(!reader.opens(pdf, ''), 'the PDF has no password');
     return base64Lines(reader.attachment(pdf, password, 1));
@@ -66,23 +67,46 @@ function kindsOf(ca: MailAuthority, home: GpgHome, pdfPassword: string): Kind[] 
     { name: 'pass-out', title: 'passed on, outgoing', from: SENDER, to: PLAIN_RECIPIENT, arrivesAs: plain },
     { name: 'pass-in', title: 'passed on, incoming', from: PLAIN_RECIPIENT, to: SENDER, arrivesAs: plain },
     {
-      ...{ name: 'smime-out', title: 'S/MIME, outgoing', from: smime.user, to: smime.partner },
-      ...{ arrivesAs: /smime-type=enveloped-data/, filter: smime.encryptFilter, open: smime.open },
+      name: 'smime-out',
+      title: 'S/MIME, outgoing',
+      from: smime.user,
+      to: smime.partner,
+      arrivesAs: /smime-type=enveloped-data/,
+      filter: smime.encryptFilter,
+      open: smime.open,
     },
     {
-      ...{ name: 'smime-in', title: 'S/MIME, incoming', from: smime.partner, to: smime.user },
-      ...{ arrivesAs: verified, filter: smime.decryptFilter, protect: smime.toUser },
+      name: 'smime-in',
+      title: 'S/MIME, incoming',
+      from: smime.partner,
+      to: smime.user,
+      arrivesAs: verified,
+      filter: smime.decryptFilter,
+      protect: smime.toUser,
     },
     {
-      ...{ name: 'openpgp-out', title: 'OpenPGP, outgoing', from: SENDER, to: PARTNER },
-      ...{ arrivesAs: /BEGIN PGP MESSAGE/, filter: home.encryptFilter, open: home.open },
+      name: 'openpgp-out',
+      title: 'OpenPGP, outgoing',
+      from: SENDER,
+      to: PARTNER,
+      arrivesAs: /BEGIN PGP MESSAGE/,
+      filter: home.encryptFilter,
+      open: home.open,
     },
     {
-      ...{ name: 'openpgp-in', title: 'OpenPGP, incoming', from: PARTNER, to: SENDER },
-      ...{ arrivesAs: verified, filter: home.decryptFilter, protect: home.toSender },
+      name: 'openpgp-in',
+      title: 'OpenPGP, incoming',
+      from: PARTNER,
+      to: SENDER,
+      arrivesAs: verified,
+      filter: home.decryptFilter,
+      protect: home.toSender,
     },
     {
-      ...{ name: 'pdf-out', title: 'PDF, outgoing', from: SENDER, to: PDF_RECIPIENT },
+      name: 'pdf-out',
+      title: 'PDF, outgoing',
+      from: SENDER,
+      to: PDF_RECIPIENT,
       arrivesAs: /^Content-Type: multipart\/mixed; boundary=(?!"part")/m,
       filter:
         "printf 'Content-Type: application/pdf\\nContent-Transfer-Encoding: base64\\n\\n'; " +
@@ -96,7 +120,8 @@ function kindsOf(ca: MailAuthority, home: GpgHome, pdfPassword: string): Kind[] 
 function rulesFor(smimePartner: string): RuleSet['rules'] {
   const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf') => ({
     ...protectedBy(method)[0]!,
-    ...{ name: method, when: { recipient } },
+    name: method,
+    when: { recipient },
   });
   const outgoing = [
     towards(smimePartner, 'smime'),
@@ -127,11 +152,9 @@ export interface KindsStand extends AsyncDisposable {
 /** `names` selects the kinds, unless BENCH_KINDS does. The default is all. */
 export async function kindsStand(names?: readonly string[]): Promise<KindsStand> {
   await using cleanup = new AsyncDisposableStack();
-  const [ca, home, sink] = [
-    cleanup.use(mailAuthority()),
-    cleanup.use(gpgHome()),
-    cleanup.use(await timedSink()),
-  ];
+  const ca = cleanup.use(mailAuthority());
+  const home = cleanup.use(gpgHome());
+  const sink = cleanup.use(await timedSink());
   createSmimeUsers(ca, [2048]);
   const gateway = cleanup.use(await benchGateway(sink.port, rulesFor(smimePair(ca, 2048).partner)));
   await importSmimeUsers(gateway, ca, [2048]);
@@ -142,7 +165,10 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
   const wireOf = (kind: Kind, entity: string): Buffer =>
     messageOf(kind.from, [kind.to], kind.protect?.(entity) ?? entity);
   const loadWith = (kind: Kind, messages: Buffer[]): Load => ({
-    ...{ from: kind.from, to: [kind.to], messages, arrivesAs: kind.arrivesAs },
+    from: kind.from,
+    to: [kind.to],
+    messages,
+    arrivesAs: kind.arrivesAs,
     port: isIncoming(kind) ? gateway.outsidePort : gateway.insidePort,
   });
   const made = new Map<string, Buffer>();
@@ -170,7 +196,8 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
       const attachment = randomAttachment(MB);
       const load = loadWith(kind, [wireOf(kind, entityWith(attachment))]);
       await sendLoad(sink, port === undefined ? load : { ...load, port, arrivesAs: /^/ });
-      const [arrived, lines] = [sink.latest(kind.to)!, base64Lines(attachment)];
+      const arrived = sink.latest(kind.to)!;
+      const lines = base64Lines(attachment);
       if (kind.open) assert.ok(!arrived.includes(lines.slice(0, 76)), `${kind.title}: not encrypted`);
       const opened = kind.open?.(arrived) ?? arrived.toString('latin1');
       // The PDF filter attaches the whole message rather than its attachment.

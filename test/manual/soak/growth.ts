@@ -65,7 +65,8 @@ function valuesOf(samples: readonly Sample[], { of, unit }: Gauge): number[] {
 
 export function growthIn(samples: readonly Sample[]): Growth[] {
   const third = Math.floor(samples.length / 3);
-  const [middle, last] = [samples.slice(-2 * third, -third), samples.slice(-third)];
+  const middle = samples.slice(-2 * third, -third);
+  const last = samples.slice(-third);
   const more = (count: 'mails' | 'changes'): number =>
     lowerQuartile(last.map((sample) => sample[count])) - lowerQuartile(middle.map((sample) => sample[count]));
   const all = new Map(

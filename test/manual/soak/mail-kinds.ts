@@ -9,10 +9,12 @@ import { createSmimeUsers, importSmimeUsers, smimePair } from '../bench/smime-us
 /** Included in every message, to check whether it is readable on arrival. */
 const LINE = 'A line of an ordinary mail, with an end and some text in it.\r\n';
 const TEXT = 'A line of an ordinary mail';
-const [ALICE, BOB] = ['alice2048@example.org', 'bob2048@partner.example'];
+const ALICE = 'alice2048@example.org';
+const BOB = 'bob2048@partner.example';
 /** Receives the only unsolicited message: the PDF password. */
 export const PDF_SENDER = 'clinic@example.org';
-export const [REFUSED, DEFERRED] = ['nobody', 'later'];
+export const REFUSED = 'nobody';
+export const DEFERRED = 'later';
 
 export interface MailKind {
   readonly name: string;

@@ -12,7 +12,8 @@ const FAULTS_REPORTED_MAX = 100;
 const { values } = parseArgs({
   options: { minutes: { type: 'string', default: '1440' }, rate: { type: 'string', default: '5' } },
 });
-const [minutes, perSecond] = [Number(values.minutes), Number(values.rate)];
+const minutes = Number(values.minutes);
+const perSecond = Number(values.rate);
 if (!(minutes > 0 && perSecond > 0)) {
   console.error('--minutes and --rate take a number above 0');
   process.exit(2);

@@ -50,7 +50,9 @@ export async function sampleWeek(
   );
   const routes = [...new Set([DOMAIN, BUSY_DOMAIN, 'council.example', ...domains])].map((domain) => ({
     domain,
-    ...{ host: '127.0.0.1', port: internet.port, tls: 'opportunistic' },
+    host: '127.0.0.1',
+    port: internet.port,
+    tls: 'opportunistic',
   }));
   const settings = { node: 'gw-1', hostname: `mail.${DOMAIN}`, timeZone: 'Europe/London', send: { routes } };
   const clock = saved !== undefined && existsSync(saved) ? null : fakeClock(join(folder, 'clock'));

@@ -71,7 +71,8 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
   const times: number[] = [];
   while (times.length < count) {
     const atMs = nowMs - Math.floor(random() * 7 * DAY_MS);
-    const [hour, day] = [new Date(atMs).getUTCHours(), new Date(atMs).getUTCDay()];
+    const hour = new Date(atMs).getUTCHours();
+    const day = new Date(atMs).getUTCDay();
     if (random() < (hour >= 7 && hour < 17 ? 1 : 0.12) * (day % 6 === 0 ? 0.2 : 1)) times.push(atMs);
   }
   return times.sort().map((atMs) => {

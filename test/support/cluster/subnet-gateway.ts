@@ -20,7 +20,8 @@ export type SubnetGateway = ReturnType<typeof subnetGateway>;
 
 /** `settings` is its `sealgate.yaml`. */
 export function subnetGateway(machine: SubnetMachine, folder: string, settings: object) {
-  const [settingsFile, helper] = [join(folder, 'sealgate.yaml'), join(folder, 'address')];
+  const settingsFile = join(folder, 'sealgate.yaml');
+  const helper = join(folder, 'address');
   const socket = join(helper, 'address.sock');
   const layout = dataLayout(join(folder, 'data'));
   mkdirSync(folder);

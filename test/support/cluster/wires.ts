@@ -170,7 +170,8 @@ function flow(from: Socket, to: Socket, isUp: boolean): void {
 /** The `socket:[inode]` of the other end of a loopback connection, see proc(5); null if it has already closed. */
 function findSocket(remotePort: number, localPort: number): string | null {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
-  const [remoteSuffix, localSuffix] = [`:${hex(remotePort)}`, `:${hex(localPort)}`];
+  const remoteSuffix = `:${hex(remotePort)}`;
+  const localSuffix = `:${hex(localPort)}`;
   for (const line of readFileSync('/proc/net/tcp', 'latin1').split('\n')) {
     const [, local, remote, , , , , , , inode] = line.trim().split(/\s+/);
     if (local?.endsWith(remoteSuffix) && remote?.endsWith(localSuffix) && inode !== '0')

@@ -81,7 +81,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('counts versions in each stream, also when batches mix streams', async () => {
-      const [a, b] = [fresh(), fresh()];
+      const a = fresh();
+      const b = fresh();
       await log.append([draft(a), draft(b), draft(a)], { expect: { stream: a, version: 0 } });
       await log.append([draft(b), draft(a)], { expect: { stream: a, version: 2 } });
       const versions = async (stream: string): Promise<number[]> =>
@@ -141,7 +142,9 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('rejects a batch that only partly repeats another', async () => {
       const stream = fresh();
-      const [a, b, c] = [draft(stream), draft(stream), draft(stream)];
+      const a = draft(stream);
+      const b = draft(stream);
+      const c = draft(stream);
       await log.append([a, b], { expect: 'any' });
       for (const batch of [
         [b, a],

@@ -152,7 +152,9 @@ function tab(send: Send, context: string): Omit<Firefox, 'dispose'> {
   }
 
   return {
-    ...{ evaluate, waitFor, tap },
+    evaluate,
+    waitFor,
+    tap,
     goto: (url) => send('browsingContext.navigate', { context, url, wait: 'complete' }),
     async type(selector, text) {
       await tap(selector);

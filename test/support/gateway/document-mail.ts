@@ -15,7 +15,8 @@ function pdf(text: string): Buffer {
     `<</Length ${content.length}>>\nstream\n${content}\nendstream`,
     '<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>',
   ];
-  let [file, table] = ['%PDF-1.4\n', 'xref\n0 6\n0000000000 65535 f \n'];
+  let file = '%PDF-1.4\n';
+  let table = 'xref\n0 6\n0000000000 65535 f \n';
   for (const [i, object] of objects.entries()) {
     table += `${String(file.length).padStart(10, '0')} 00000 n \n`;
     file += `${i + 1} 0 obj\n${object}\nendobj\n`;

@@ -65,7 +65,8 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
     ...more,
   ];
   writeFileSync(join(folder, 'slapd.conf'), `${config.join('\n')}\n`);
-  const [port, securePort] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const securePort = await freePort();
   const url = `ldap://127.0.0.1:${port}`;
   const secureUrl = `ldaps://127.0.0.1:${securePort}`;
   const args = ['-h', `${url} ${secureUrl}`, '-f', join(folder, 'slapd.conf'), '-d', '0'];

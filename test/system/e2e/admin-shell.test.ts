@@ -38,7 +38,8 @@ describe('the admin UI', () => {
               readFileSync(join(stage.built, 'assets', name), 'utf8').match(/\bm_[\da-f]{7,8}\b/g) ?? [],
           ),
       );
-    const [used, styled] = [classesIn('.js'), classesIn('.css')];
+    const used = classesIn('.js');
+    const styled = classesIn('.css');
     const folder = 'node_modules/@mantine/core/styles';
     const wanted = readdirSync(folder).filter((name) => {
       if (!name.endsWith('.css') || name.endsWith('.layer.css')) return false;

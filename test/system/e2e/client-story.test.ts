@@ -218,7 +218,8 @@ describe("a law firm's client", () => {
     const client = 'pia@client.example';
     const file = `${'x'.repeat(70)}\r\n`.repeat(20_000);
     const id = await firm.send({
-      ...{ to: [client], subject: 'Survey' },
+      to: [client],
+      subject: 'Survey',
       headers: 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=m\r\n',
       body: `--m\r\n\r\n${TEXT}\r\n--m\r\nContent-Disposition: attachment; filename=survey.csv\r\n\r\n${file}\r\n--m--`,
     });

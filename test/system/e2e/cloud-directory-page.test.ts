@@ -66,8 +66,14 @@ it('Entra ID is connected with a client secret and its expiry date', async () =>
   await dialog().getByLabel('Client secret').first().fill(cloud.clientSecret);
   await finish('entra');
   assert.deepEqual(saved.pop(), {
-    ...{ provider: 'entra', tenant: 'clinic.onmicrosoft.com', clientId: CLIENT_ID, readsMailboxes: true },
-    ...{ secret: cloud.clientSecret, expiresOn: '2099-03-31', signInUrl: '', apiUrl: '' },
+    provider: 'entra',
+    tenant: 'clinic.onmicrosoft.com',
+    clientId: CLIENT_ID,
+    readsMailboxes: true,
+    secret: cloud.clientSecret,
+    expiresOn: '2099-03-31',
+    signInUrl: '',
+    apiUrl: '',
   });
   await stage.page.getByText('credentials valid until 2099-03-31').waitFor();
 });

@@ -181,7 +181,9 @@ describe('writing first', () => {
 
   it('gives each external recipient their own upload link, as a button', async () => {
     const id = await stage.send({
-      ...{ to: [mia, leo, office], subject: '{upload} Your documents', body: '<p>Please send them.</p>' },
+      to: [mia, leo, office],
+      subject: '{upload} Your documents',
+      body: '<p>Please send them.</p>',
       headers: 'MIME-Version: 1.0\r\nContent-Type: text/html\r\n',
     });
     const [toMia, toLeo, toOffice] = await Promise.all([

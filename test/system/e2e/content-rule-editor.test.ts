@@ -97,8 +97,12 @@ it('saves the rule with scan, tls and route', async () => {
   const { draft } = await gateway.admin.query<RuleSetState>('policy.state');
   const rule = draft?.book.rules.find(({ monitor }) => monitor);
   const content = {
-    ...{ words: ['discharge letter'], patterns: ['/PAT-\\d{7}/'], detectors: ['iban'] },
-    ...{ atLeast: 2, in: ['body', 'attachments'], unreadable: 'hold' },
+    words: ['discharge letter'],
+    patterns: ['/PAT-\\d{7}/'],
+    detectors: ['iban'],
+    atLeast: 2,
+    in: ['body', 'attachments'],
+    unreadable: 'hold',
   };
   assert.deepEqual(rule?.when, { all: [{ direction: 'outgoing' }, { content }] });
   assert.deepEqual(rule?.passes[0]?.actions.slice(1), [

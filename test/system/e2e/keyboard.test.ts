@@ -37,7 +37,10 @@ describe('the admin UI by keyboard alone', () => {
 
   const named = (role: 'button' | 'link' | 'textbox' | 'heading') => (name: string) =>
     page.getByRole(role, { name, exact: true }).first();
-  const [button, link, field, heading] = [named('button'), named('link'), named('textbox'), named('heading')];
+  const button = named('button');
+  const link = named('link');
+  const field = named('textbox');
+  const heading = named('heading');
   const drawn = () =>
     until(
       () => page.evaluate<boolean>(IS_DRAWN),

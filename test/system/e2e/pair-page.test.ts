@@ -7,7 +7,8 @@ import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/f
 import { chooseFor, isOffered } from './member-menu.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-const [first, second] = [pairWithWitness.members[0]!, pairWithWitness.members[1]!];
+const first = pairWithWitness.members[0]!;
+const second = pairWithWitness.members[1]!;
 const standby = { role: 'standby', engine: null } as const;
 const pair = { ...pairWithWitness, members: [first, { ...second, ...standby }] };
 

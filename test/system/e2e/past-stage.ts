@@ -83,7 +83,9 @@ export async function pastStage(atEnd: (removal: () => unknown) => void): Promis
   const config = join(gateway.folder, 'sealgate.yaml');
   const layout = dataLayout(loadSettings(config, undefined).data);
   const hands: Hands = {
-    ...{ gateway, now: createAdminClient(layout), run: cli('--config', config) },
+    gateway,
+    now: createAdminClient(layout),
+    run: cli('--config', config),
     password: /password (\S+) \(shown/.exec(gateway.output())?.[1] ?? '',
     port: (silent.address() as AddressInfo).port,
   };

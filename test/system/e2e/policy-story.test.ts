@@ -23,7 +23,8 @@ import { PROGRAM } from '#test/support/program.ts';
 import { headOf } from './past-queries.ts';
 
 const WAIT_MS = 120_000;
-const [ALICE, BOB] = ['alice@example.org', 'bob@partner.example'];
+const ALICE = 'alice@example.org';
+const BOB = 'bob@partner.example';
 const HR_RULE = 'HR always encrypted';
 
 describe('HR always encrypted and still signed', () => {

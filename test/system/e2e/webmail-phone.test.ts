@@ -63,8 +63,12 @@ const LAYOUT = `((inner) => ({
   hints: inner.body.innerText.match(/Scroll sideways/g)?.length,
 }))(${INNER})`;
 const FITTED = {
-  ...{ startsInUpperHalf: true, overflows: false, isPartitioned: false },
-  ...{ showsTotal: true, scrollsMonths: true, hints: 1 },
+  startsInUpperHalf: true,
+  overflows: false,
+  isPartitioned: false,
+  showsTotal: true,
+  scrollsMonths: true,
+  hints: 1,
 };
 
 /** A JPEG of 2,400 × 1,800 pixels of noise, which is several MB. */

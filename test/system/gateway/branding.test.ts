@@ -28,7 +28,8 @@ import { PROGRAM } from '#test/support/program.ts';
 
 const WAIT_MS = 120_000;
 /** The names in `server.pem` and `service.pem`. */
-const [COMMON, OWN] = ['gateway.example.org', 'mail.example.org'];
+const COMMON = 'gateway.example.org';
+const OWN = 'mail.example.org';
 
 let gateway: Gateway;
 let dmz: WebmailServer;

@@ -46,9 +46,26 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
   const secret = () => saved('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
   await expectSuccess(
     run(
-      ...['directories', 'add', 'office', 'entra', '--tenant', TENANT, '--client-id', CLIENT_ID],
-      ...['--secret-file', secret(), '--secret-expires', soon, '--seats', 'Board'],
-      ...['--sign-in-url', cloud.url, '--api-url', cloud.url, '--ca-file', saved('ca.pem', cloud.trust)],
+      'directories',
+      'add',
+      'office',
+      'entra',
+      '--tenant',
+      TENANT,
+      '--client-id',
+      CLIENT_ID,
+      '--secret-file',
+      secret(),
+      '--secret-expires',
+      soon,
+      '--seats',
+      'Board',
+      '--sign-in-url',
+      cloud.url,
+      '--api-url',
+      cloud.url,
+      '--ca-file',
+      saved('ca.pem', cloud.trust),
     ),
   );
   assert.match(

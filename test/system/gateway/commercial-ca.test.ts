@@ -99,7 +99,8 @@ it('SCEP: enrols a user on request, and another after her first message', async 
   connect.push('--user', NDES_USER.name, '--password-file', file('ndes-password', NDES_USER.password));
   assert.match(await run(...connect, '--reason', 'company CA'), /^0 /);
   assert.match(await run('keys', 'request', 'cid@ndes.example', '--send', '--reason', 'test'), /^0 /);
-  const [from, to] = ['dee@ndes.example', 'bob@partner.example'];
+  const from = 'dee@ndes.example';
+  const to = 'bob@partner.example';
   const partner = opensslPartner(to);
   t.after(() => partner.remove());
   const base64 = partner.certificate.toString('base64');
@@ -131,7 +132,8 @@ it('a first message waits for the public certificate, which is revoked when its 
   const key = ['--password-file', file('wait-key', DIGICERT.apiKey)];
   assert.match(await run(...connect, ...key, '--while-pending', 'wait'), /^0 /);
   assert.match(await run(...connect, '--orders-per-month', '1'), /^0 /);
-  const [from, to] = ['eve@wait.example', 'ida@partner.example'];
+  const from = 'eve@wait.example';
+  const to = 'ida@partner.example';
   const partner = opensslPartner(to);
   t.after(() => partner.remove());
   const base64 = partner.certificate.toString('base64');

@@ -107,7 +107,8 @@ it('needs a second administrator, and then takes exposing procedures out of wild
       return (await fetch(`${gateway.webUrl}/api/v1/people/addDomain`, request)).status;
     };
   };
-  const [wide, named] = [await callerWith('wide', ['all']), await callerWith('named', ['people.addDomain'])];
+  const wide = await callerWith('wide', ['all']);
+  const named = await callerWith('named', ['people.addDomain']);
   assert.equal(await wide('one.example'), 200);
   assert.match(sealgate('approvals', 'protect', 'on', '--reason', reason), /^done/);
   assert.deepEqual([await wide('two.example'), await named('two.example')], [403, 412]);
@@ -155,10 +156,8 @@ it('shows the approver a new route, and lets a limit pass', async () => {
 });
 
 it('guards connection rules only where they decide who may pose as another client', async () => {
-  const [blocked, proxy] = [
-    '{ name: b, peers: 192.0.2.1, connect: refuse }',
-    '{ name: p, peers: 192.0.2.2, xclient: login }',
-  ];
+  const blocked = '{ name: b, peers: 192.0.2.1, connect: refuse }';
+  const proxy = '{ name: p, peers: 192.0.2.2, xclient: login }';
   await done(anna, 'door.setRules', { source: `[${blocked}]` });
   await approved('door.setRules', { source: `[${proxy}]` });
   await done(anna, 'door.setRules', { source: `[${proxy}]` });
@@ -239,7 +238,8 @@ it('shows the approver what the import of a list changes, however the file is co
 });
 
 it('requests all approvals of a configuration file in one run', async () => {
-  const [file, passwordFile] = [join(gateway.folder, 'wanted.yaml'), join(gateway.folder, 'anna.txt')];
+  const file = join(gateway.folder, 'wanted.yaml');
+  const passwordFile = join(gateway.folder, 'anna.txt');
   writeFileSync(file, 'domains: { three.example: {}, four.example: {} }\n');
   writeFileSync(passwordFile, PASSWORD);
   const apply = () => sealgate('apply', file, '--operator', 'anna', '--operator-password-file', passwordFile);

@@ -117,7 +117,8 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
 
   /** Sends a message, asserts that the recipient can read it, and returns what happened to it. */
   async function send(from: string, to: string) {
-    const [id, secret] = [`<${++serial}@day-one.example>`, `The result is ${serial}.`];
+    const id = `<${++serial}@day-one.example>`;
+    const secret = `The result is ${serial}.`;
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: Results\r\nMessage-ID: ${id}\r\n\r\n${secret}\r\n`;
     await submit(2525, { host: hostOf(from), from, to: [to], mail });
     const inTransit = await arrival(internet, id);
@@ -142,12 +143,20 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     const options = ['--product', SWISSSIGN.silver, '--ca-file', file('tls.pem', ca.trust), ...REASON];
     await onBoth((gateway, domain) =>
       gateway.sealgate(
-        ...['ca', 'connect', domain, ca.url, '--protocol', 'swisssign', '--while-pending', 'wait'],
+        'ca',
+        'connect',
+        domain,
+        ca.url,
+        '--protocol',
+        'swisssign',
+        '--while-pending',
+        'wait',
         ...account,
         ...options,
       ),
     );
-    const [anna, ben] = ['anna@clinic.example', 'ben@lab.example'];
+    const anna = 'anna@clinic.example';
+    const ben = 'ben@lab.example';
     assert.deepEqual(await send(anna, ben), { ...PROTECTED, isEncrypted: false });
     assert.deepEqual(await send(ben, anna), PROTECTED);
     assert.deepEqual(await send(anna, ben), PROTECTED);

@@ -27,7 +27,9 @@ import { until } from '#test/support/gateway/until.ts';
 import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 import { pkcs7, shownText, statusOf } from './threat-stage.ts';
 
-const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
+const alice = 'alice@example.org';
+const carol = 'carol@example.org';
+const bob = 'bob@partner.example';
 const DECRYPT = 'decrypt@gateway.example.org';
 const WAIT_MS = 60_000;
 let gateway: Gateway;
@@ -211,7 +213,8 @@ describe('the decrypt address', () => {
   });
 
   it("is not needed for mail to a subaddress, unless that is another user's address", async () => {
-    const [tagged, colleague] = ['alice-lab@example.org', 'alice-marie@example.org'];
+    const tagged = 'alice-lab@example.org';
+    const colleague = 'alice-marie@example.org';
     await gateway.admin.mutate('certificates.chooseTagMark', {
       domain: 'example.org',
       mark: '-',

@@ -42,7 +42,8 @@ function certificateOf(address: string): { readonly p12: Buffer; readonly pem: B
 }
 
 it('notifies the postmaster once', async () => {
-  const [tlsKey, tlsCertificate] = [tlsFiles.path('server.key'), tlsFiles.path('ending.pem')];
+  const tlsKey = tlsFiles.path('server.key');
+  const tlsCertificate = tlsFiles.path('ending.pem');
   gateway = await runGateway({ receive: { postmaster: OFFICER, tlsCertificate, tlsKey } });
   await gateway.stop(); // On the very first start, the queue may not exist yet.
   await gateway.start();
@@ -60,7 +61,9 @@ it('notifies the postmaster once', async () => {
 
 it('notifies the owner once, in the language of the mail domain, and never an external user', async () => {
   assert.ok(gateway);
-  const [anna, carl, bob] = ['anna@example.org', 'carl@example.org', 'bob@partner.example'];
+  const anna = 'anna@example.org';
+  const carl = 'carl@example.org';
+  const bob = 'bob@partner.example';
   await addOurDomain(gateway, 'example.org');
   await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
   const file = { fileName: 'x', password: 'secret', reason: 'test' };

@@ -144,7 +144,8 @@ const UNKNOWN = 'signed, issuer unknown';
 const NOT_VERIFIED = 'signed, key not verified';
 
 describe('a certificate from an untrusted CA', () => {
-  const [paul, gone] = [`paul@${DOMAIN}`, `gone@${DOMAIN}`];
+  const paul = `paul@${DOMAIN}`;
+  const gone = `gone@${DOMAIN}`;
   const isKept = (address: string): boolean => {
     const path = dataLayout(join(gateway.folder, 'data')).inactiveCertificates;
     return existsSync(path) && readFileSync(path, 'utf8').includes(address);
@@ -175,7 +176,8 @@ describe('a certificate from an untrusted CA', () => {
 });
 
 describe('trust on first use', () => {
-  const [sam, pia] = [`sam@${DOMAIN}`, `pia@${DOMAIN}`];
+  const sam = `sam@${DOMAIN}`;
+  const pia = `pia@${DOMAIN}`;
 
   it('accepts a certificate only with aligned DKIM, and only for encryption', async () => {
     await change('certificates.chooseFirstUse', { domain: '*', enabled: true });
@@ -212,7 +214,8 @@ describe('trust on first use', () => {
   });
 
   it('accepts an OpenPGP key that signed, although a stranger sent another first', async () => {
-    const [stranger, owner] = [gnupg(pia), gnupg(pia)];
+    const stranger = gnupg(pia);
+    const owner = gnupg(pia);
     assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file', false)), [undefined, 'not-signed']);
     assert.deepEqual(await receive(pia, openPgp(pia, owner, 'header')), [NOT_VERIFIED, 'accepted']);
     assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file')), [NOT_VERIFIED, 'changed']);

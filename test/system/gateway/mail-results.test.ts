@@ -193,8 +193,16 @@ describe('a message that cannot be delivered', () => {
     await admin.mutate('door.setRules', { source, reason });
     const isAccepted = (from: string, subject: string): Promise<boolean> =>
       promisify(execFile)('swaks', [
-        ...['--server', `127.0.0.1:${outsidePort}`, '--xclient-addr', '11.22.33.44'],
-        ...['--from', from, '--to', to.join(), '--header', `Subject: ${subject}`],
+        '--server',
+        `127.0.0.1:${outsidePort}`,
+        '--xclient-addr',
+        '11.22.33.44',
+        '--from',
+        from,
+        '--to',
+        to.join(),
+        '--header',
+        `Subject: ${subject}`,
       ]).then(
         () => true,
         () => false,

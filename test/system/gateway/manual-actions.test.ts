@@ -134,7 +134,8 @@ describe('a queued message', () => {
 
   it('is left alone if the ID is ambiguous, and the candidates are listed', async () => {
     await send('two@down.example');
-    const [first, second] = [await queued('two@down.example'), await queued('copy@down.example')];
+    const first = await queued('two@down.example');
+    const second = await queued('copy@down.example');
     assert.equal(first.spoolId, second.spoolId);
     const end = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
     assert.equal(end.code, 1);

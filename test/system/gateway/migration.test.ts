@@ -20,7 +20,9 @@ import { type Postfix, postconfLines, postfix } from '#test/support/node/mail/se
 import { PROGRAM } from '#test/support/program.ts';
 
 const GUIDE = readFileSync('docs/guides/migration.md', 'utf8');
-const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
+const alice = 'alice@example.org';
+const carol = 'carol@example.org';
+const bob = 'bob@partner.example';
 const PDF_PASSWORD = 'Tulip-4711-garden';
 const BODY = 'Content-Type: text/plain\r\n\r\nthe diagnosis\r\n';
 
@@ -32,7 +34,8 @@ let openssl: OpensslPartner;
 let gnupg: GnupgPartner;
 
 before(async () => {
-  [gateway, oldGateway] = [await runGateway(), await mailCatcher()];
+  gateway = await runGateway();
+  oldGateway = await mailCatcher();
   const ownNetwork = ['smtp_dns_support_level = disabled', 'local_header_rewrite_clients ='];
   const toOld = `relayhost = [127.0.0.1]:${oldGateway.port}`;
   relay = await postfix([...ownNetwork, toOld, 'relay_domains = example.org, example.net']);
@@ -124,7 +127,8 @@ async function send(via: Postfix, from: string, to: string, subject: string, ent
   const id = `<${++count}@migration.example>`;
   const header = `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\nDate: ${new Date().toUTCString()}\r\n`;
   const mail = `${header}${entity.toString().replace(/\r?\n/g, '\r\n')}`;
-  const [newCount, oldCount] = [gateway.delivered.length, oldGateway.mails.length];
+  const newCount = gateway.delivered.length;
+  const oldCount = oldGateway.mails.length;
   await submit(via.port, { from, to: [to], mail });
   const arrived = () =>
     [...gateway.delivered.slice(newCount), ...oldGateway.mails.slice(oldCount)].find((m) =>

@@ -28,7 +28,9 @@ import { PROGRAM } from '#test/support/program.ts';
 const WAIT_MS = 120_000;
 const KEY = Buffer.from('canary key of the webhook');
 const SECRET = `whsec_${KEY.toString('base64')}`;
-const [ANNA, BOB, TEAM] = ['anna@example.org', 'bob@partner.example', 'it@example.org'];
+const ANNA = 'anna@example.org';
+const BOB = 'bob@partner.example';
+const TEAM = 'it@example.org';
 
 let gateway: Gateway;
 let logs: Rsyslog;

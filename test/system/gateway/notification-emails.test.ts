@@ -27,7 +27,8 @@ const LOGO =
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==';
 
 const CODE_RULE = {
-  ...{ name: 'by code', when: { subjectContains: 'by code' } },
+  name: 'by code',
+  when: { subjectContains: 'by code' },
   passes: [
     {
       actions: [

@@ -19,8 +19,10 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { openCryptoki } from '#test/support/node/pki/hsm/opencryptoki.ts';
 
-const [ALICE, IVO] = ['alice@example.org', 'ivo@example.org'];
-const [BOB, CAROL] = ['bob@smime.example', 'carol@openpgp.example'];
+const ALICE = 'alice@example.org';
+const IVO = 'ivo@example.org';
+const BOB = 'bob@smime.example';
+const CAROL = 'carol@openpgp.example';
 const reason = 'test';
 const WAITS_MS = 60_000;
 
@@ -81,7 +83,9 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
 
   before(async () => {
     gateway = await runGateway({ hsm: openCryptoki('gateway-1') });
-    [bob, ivo, carol] = [opensslPartner(BOB), opensslPartner(IVO), gnupgPartner(CAROL)];
+    bob = opensslPartner(BOB);
+    ivo = opensslPartner(IVO);
+    carol = gnupgPartner(CAROL);
     await addOurDomain(gateway, 'example.org');
     await importFile(bob.certificate);
     await importFile(carol.run(['--export', CAROL]));

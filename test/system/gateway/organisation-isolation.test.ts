@@ -23,7 +23,8 @@ import { procedureNames } from '#test/support/node/admin/server/declared-procedu
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 import { DAY, makeCertificate, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
-const [mia, clerk] = ['mia@client.example', 'clerk@town.example'];
+const mia = 'mia@client.example';
+const clerk = 'clerk@town.example';
 const reason = 'a test';
 /** Each occurs only in the hospital's data. */
 const MARKERS = /alice|Oncology|Patients|Surgeons|Zephyr|hospital|\bmia\b/i;
@@ -69,7 +70,8 @@ async function operatorOf(id: string, organisation: string): Promise<WebClient> 
     roles: ['administrator'],
     organisation,
   });
-  const [client, next] = [webClient(stage.gateway.webUrl), 'correct horse battery staple sky'];
+  const client = webClient(stage.gateway.webUrl);
+  const next = 'correct horse battery staple sky';
   await client.signIn(id, password);
   await good(client, 'session.changePassword', { current: password, next });
   await client.signIn(id, next);
@@ -175,20 +177,16 @@ before(async () => {
   await admin('approvals.setPolicy', { acts: ['publish-rules'] });
   await call(harry, 'policy.publish', { ...(await draft(harry, rules.slice(1))), reason: 'Zephyr rules' });
   hospital = {
-    ...{
-      user: alice,
-      external: mia,
-      domain: 'example.org',
-      organisation: 'first',
-      operator: 'hospital-admin',
-    },
-    ...{
-      rule: 'Zephyr hold',
-      group: 'Patients',
-      spoolId: quarantined.spoolId,
-      holdId: quarantined.holdId,
-      token: token.id,
-    },
+    user: alice,
+    external: mia,
+    domain: 'example.org',
+    organisation: 'first',
+    operator: 'hospital-admin',
+    rule: 'Zephyr hold',
+    group: 'Patients',
+    spoolId: quarantined.spoolId,
+    holdId: quarantined.holdId,
+    token: token.id,
     certificate: (await good<{ id: string }[]>(harry, 'certificates.of', { owner: alice }))[0]!.id,
     approval: (await good<{ id: string }[]>(harry, 'approvals.list'))[0]!.id,
   };
@@ -389,7 +387,8 @@ it("keeps each organisation's webmail messages in an account of its own", async 
   async function inboxWith(password: string, subject: string): Promise<string> {
     const visitor = stage.visitor();
     await eventually(async () => (await visitor.signIn(mia, password)).status === 303 || undefined);
-    const [token, next] = [await visitor.token('/password'), `correct horse battery ${subject}`];
+    const token = await visitor.token('/password');
+    const next = `correct horse battery ${subject}`;
     assert.equal((await visitor.post('/password', { token, password: next, again: next })).status, 303);
     return eventually(async () => {
       const page = await (await visitor.get('/inbox')).text();

@@ -62,7 +62,10 @@ async function operatorOf(organisation: string): Promise<AdminClient> {
   const id = `${organisation}-admin`;
   const roles = ['administrator'];
   const made = await gateway.admin.mutate<{ password: string }>('operators.create', {
-    ...{ id, name: organisation, roles, organisation },
+    id,
+    name: organisation,
+    roles,
+    organisation,
   });
   const first = createAdminClient(gateway.layout, { name: id, password: made.password });
   const password = 'correct horse battery';

@@ -30,7 +30,8 @@ let partner: OpensslPartner;
 const relays = new Map<string, Relay>();
 
 before(async () => {
-  const [inside, outside] = [await freePort(), await freePort()];
+  const inside = await freePort();
+  const outside = await freePort();
   mailboxes = await nextHop();
   ownServer = await postfix([`relayhost = [127.0.0.1]:${inside}`]);
   const routes: object[] = [{ domain: 'postfix.example', host: '127.0.0.1', port: ownServer.port }];
@@ -97,7 +98,8 @@ async function throughRelay(name: string, send: (relay: Relay) => Promise<unknow
 for (const name of Object.keys(SERVERS)) {
   for (const mode of MODES) {
     describe(`${name}, ${mode === 'tls' ? 'with' : 'without'} TLS`, () => {
-      const [internal, external] = [`${name}@${mode}.example.org`, `jo@${mode}.${name}.example`];
+      const internal = `${name}@${mode}.example.org`;
+      const external = `jo@${mode}.${name}.example`;
 
       it('delivers a message to the gateway exactly once', async () => {
         const mail = `${header(external, internal)}\r\n${BODY}`;

@@ -152,7 +152,8 @@ describe('a message sent as a PDF', () => {
       () => url,
     );
     const ended = (await open(visitor, url)).page;
-    const [address, next] = [fieldOf(ended, 'address'), fieldOf(ended, 'next')];
+    const address = fieldOf(ended, 'address');
+    const next = fieldOf(ended, 'next');
     assert.equal((await visitor.post('/sign-in', { address, next, password })).status, 303);
     assert.equal((await open(visitor, next.replace('letters', `/pdf/${address}`))).url, url);
   });

@@ -132,7 +132,8 @@ describe('the first message to a recipient who has to choose a password', () => 
   });
 
   it('does not delay other recipients, and waits for each one separately', async () => {
-    const [carol, dora] = ['carol@partner.example', 'dora@partner.example'];
+    const carol = 'carol@partner.example';
+    const dora = 'dora@partner.example';
     const id = await stage.send({ to: ['bob@partner.example', carol, dora], subject: 'three' });
     await stage.carrierFor('bob@partner.example', id);
     await until(

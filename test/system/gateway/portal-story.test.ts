@@ -213,7 +213,8 @@ describe("an external user's reply", () => {
   });
 
   it('is never mistaken for one that was already sent', async () => {
-    const [olga, paul] = ['olga@partner.example', 'paul@partner.example'];
+    const olga = 'olga@partner.example';
+    const paul = 'paul@partner.example';
     const submission = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
     const write = async (partner: string, texts: readonly string[]): Promise<void> => {
       const { password, link } = await conversationWith(partner, 'Twice?');
@@ -244,7 +245,8 @@ describe("an external user's reply", () => {
     const page = await (await pageOf(placeOf(signedIn), extractCookie(signedIn))).text();
     const send = (message: string): Promise<Response> =>
       sendForm(page, extractCookie(signedIn), 'reply', { submission: '01JD8Z3V4YQ6T5N2K7M9P0R1S2', message });
-    const [first, second] = [await send('The first.'), await send('The second.')];
+    const first = await send('The first.');
+    const second = await send('The second.');
     await limitTo(30);
     assert.deepEqual([first.status, second.status], [303, 429]);
     assert.match(await second.text(), /allowed per hour[\s\S]*The second\./);

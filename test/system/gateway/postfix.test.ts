@@ -76,7 +76,9 @@ describe('Sealgate as a Postfix content filter', () => {
     const { send: sending } = parse(files['sealgate.yaml'] ?? '') as { send: { routes: { port: number }[] } };
     gateway = await runGateway({ send: { routes: sending.routes.map((row) => ({ ...row, port: back })) } });
     partner = await nextHop();
-    [front, submission, submissionTls] = [await freePort(), await freePort(), await freePort()];
+    front = await freePort();
+    submission = await freePort();
+    submissionTls = await freePort();
     const { tlsCertificate, tlsKey } = selfSigned(gateway.folder);
     const services = (files['master.cf'] ?? '')
       .replace(/^25 (.*\n)/m, `127.0.0.1:${front} $1${files['port-25']?.replace('192.0.2.17', TRUSTED_HOST)}`)
@@ -129,7 +131,8 @@ describe('Sealgate as a Postfix content filter', () => {
   });
 
   it('sees mail from the sendmail command, from port 465, and from a listed host on port 25 as outgoing', async () => {
-    const [from, to] = ['bob@postfix.example', 'eve@partner.example'];
+    const from = 'bob@postfix.example';
+    const to = 'eve@partner.example';
     server.sendmail(from, to, 'Subject: by-sendmail\n\nHello\n');
     const implicitTls = await RawSmtpClient.to(submissionTls);
     await implicitTls.startTls();
@@ -177,11 +180,12 @@ describe('Sealgate as a Postfix content filter', () => {
 describe('Postfix in front of Sealgate and behind it', () => {
   it('relays mail to the internal mail server, delivers its outgoing mail, and returns bounces to it', async () => {
     const files = filesBelow('Postfix as an edge relay');
-    const [back, front] = [await freePort(), await freePort()];
-    const [inside, partner] = [
-      await nextHop(),
-      await nextHop({ on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 unknown' : undefined) }),
-    ];
+    const back = await freePort();
+    const front = await freePort();
+    const inside = await nextHop();
+    const partner = await nextHop({
+      on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 unknown' : undefined),
+    });
     const { send: sending } = parse(files['sealgate.yaml'] ?? '') as {
       send: { routes: { domain: string }[] };
     };

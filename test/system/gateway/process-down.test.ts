@@ -17,7 +17,8 @@ const TIMEOUT_MS = 10_000;
 let gateway: Gateway;
 
 before(async () => {
-  const [portal, publish] = [{ port: await freePort() }, { port: await freePort() }];
+  const portal = { port: await freePort() };
+  const publish = { port: await freePort() };
   const webmail = { port: await freePort(), linkPort: await freePort() };
   const hsm = { module: SOFTHSM_MODULE, token: 'not there' };
   gateway = await runGateway({ portal, publish, webmail, hsm, render: { program: CHROMIUM } });

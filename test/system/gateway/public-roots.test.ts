@@ -178,7 +178,8 @@ it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
 });
 
 it('updates the list, approves a root and trusts an imported CA in the browser', async (t) => {
-  const [newRoot, privateCa] = [opensslCa('Newcomer'), opensslCa('Partner')];
+  const newRoot = opensslCa('Newcomer');
+  const privateCa = opensslCa('Partner');
   const browser = await testBrowser();
   t.after(() => Promise.all([browser.dispose(), newRoot.remove(), privateCa.remove()]));
   const settings = saved('apply.yaml', 'publicRoots: { additions: approved, url: null }\n');

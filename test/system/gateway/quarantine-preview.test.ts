@@ -18,7 +18,8 @@ import { until } from '#test/support/gateway/until.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
-const [alice, bob] = ['alice@example.org', 'bob@partner.example'];
+const alice = 'alice@example.org';
+const bob = 'bob@partner.example';
 const SECRET = 'Radiusfraktur';
 const PASSWORD = 'an unusually long passphrase 7391';
 const partner = opensslPartner(bob);
@@ -140,7 +141,8 @@ describe('the preview of a quarantined message', () => {
   it('can need an approval, which is valid once and for one message', async () => {
     const other = await quarantined(alice, bob, 'Subject: Other\r\n\r\nHello\r\n');
     await change('roles.set', { name: 'reviewer', permissions: ['see-quarantined-content'] });
-    const [rita, otto] = [await operator('rita', 'reviewer'), await operator('otto', 'reviewer')];
+    const rita = await operator('rita', 'reviewer');
+    const otto = await operator('otto', 'reviewer');
     await change('approvals.setPolicy', { acts: ['preview-message'] });
     const ask = ({ holdId }: QuarantineRow) => rita.mutate('queue.preview', { holdId, reason: 'case 8' });
     const id = /request (\w{8})/.exec((await ask(messageRow)).error?.message ?? '')?.[1];

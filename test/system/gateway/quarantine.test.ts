@@ -101,7 +101,9 @@ const arrived = (subject: string, recipient: string): Promise<void> =>
 
 describe('a message that waits for a key', () => {
   it('is released automatically when the key arrives, and only for that recipient', async () => {
-    const [eva, fred, byHand] = ['eva@partner.example', 'fred@partner.example', 'byhand@partner.example'];
+    const eva = 'eva@partner.example';
+    const fred = 'fred@partner.example';
+    const byHand = 'byhand@partner.example';
     await send('waits', eva, fred, byHand);
     await waitForQuarantineSize(2);
     await keyArrives(fred);

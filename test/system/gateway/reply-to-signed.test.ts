@@ -128,7 +128,9 @@ describe('the reply to a signed message', () => {
   });
 
   it("uses nothing from a signature that is invalid, not the sender's, or from an unknown CA", async () => {
-    const [eve, joe, zoe] = ['eve@partner.example', 'joe@partner.example', 'zoe@partner.example'];
+    const eve = 'eve@partner.example';
+    const joe = 'joe@partner.example';
+    const zoe = 'zoe@partner.example';
     trusted.issue('eve', eve);
     trusted.issue('joe', joe);
     unknown.issue('zoe', zoe);
@@ -237,7 +239,8 @@ describe('the reply to a message signed with OpenPGP', () => {
   }
 
   it('imports no key that did not sign the message or that names another address', async () => {
-    const [eve, ida] = [gnupgPartner('eve@pgp.example'), gnupgPartner('ida@pgp.example')];
+    const eve = gnupgPartner('eve@pgp.example');
+    const ida = gnupgPartner('ida@pgp.example');
     partners.push(eve, ida);
     const altered = signedMail(eve, 'eve@pgp.example', 'altered-pgp', 'header').replace(
       '\r\nsigned',

@@ -119,7 +119,8 @@ async function statusOfMailBy(name: string, { certificate, key }: TestCertificat
 
 describe('a signature under a CA that partitions its CRL', () => {
   it("is checked against its certificate's partition, regardless of other known partitions", async () => {
-    const [ann, ben] = [someone('ann', '/1.crl'), someone('ben', '/2.crl')];
+    const ann = someone('ann', '/1.crl');
+    const ben = someone('ben', '/2.crl');
     publish('/1.crl', { at: at('/1.crl') });
     publish('/2.crl', { at: at('/2.crl'), revoked: [ben.certificate] });
     assert.match(await statusOfMailBy('ann', ann), /status=verified; signature=valid/);
@@ -180,7 +181,8 @@ describe('a signature under a CA with an OCSP responder', () => {
     const port = await freePort();
     const ocsp = `http://127.0.0.1:${port}/`;
     publish('/late.crl', {});
-    const [fay, gus] = [someone('fay', '/late.crl', ocsp), someone('gus', '/late.crl', ocsp)];
+    const fay = someone('fay', '/late.crl', ocsp);
+    const gus = someone('gus', '/late.crl', ocsp);
     const certificates = { good: [fay.certificate], revoked: [gus.certificate] };
     const stop = await opensslResponder({ port, ca, signer: ca, ...certificates });
     try {
@@ -197,7 +199,8 @@ describe('a signature under a CA with an OCSP responder', () => {
     const ocsp = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/`;
     publish('/instead.crl', {});
     const started = performance.now();
-    const [hal, ida] = [someone('hal', '/instead.crl', ocsp), someone('ida', null, ocsp)];
+    const hal = someone('hal', '/instead.crl', ocsp);
+    const ida = someone('ida', null, ocsp);
     try {
       assert.match(await statusOfMailBy('hal', hal), /status=verified; signature=valid/);
       assert.match(await statusOfMailBy('ida', ida), /signature=not-verified; .*problem=revocation-unknown/);
@@ -210,7 +213,8 @@ describe('a signature under a CA with an OCSP responder', () => {
 
 describe('a signature under a CA with a 20 MB CRL', () => {
   it('is checked against it while other mail flows, and the CRL stays small in memory', async () => {
-    const [lea, max] = [someone('lea', '/large.crl'), someone('max', '/large.crl')];
+    const lea = someone('lea', '/large.crl');
+    const max = someone('max', '/large.crl');
     publish('/large.crl', { lines: manyCrlEntries(nowMs - DAY, [max.certificate]) });
     assert.ok(lists.get('/large.crl')!.length > 20_000_000);
     // The second half is served only after other mail has been delivered.

@@ -161,10 +161,8 @@ describe('signing in to a gateway', () => {
 
   it("accepts a provider's response once, with its original ticket, and only for a configured URL", async () => {
     const client = webClient(page);
-    const [first, second] = [
-      await visitProvider(client, page, 'u-1'),
-      await visitProvider(client, page, 'u-1'),
-    ];
+    const first = await visitProvider(client, page, 'u-1');
+    const second = await visitProvider(client, page, 'u-1');
     const finish = async (back: object) => (await keeping(client, 'session.finishAtProvider', back)).kind;
     assert.equal(await finish({ ticket: second.ticket, query: first.query }), 'failed');
     assert.deepEqual([await finish(first), await finish(first)], ['signed-in', 'failed']);

@@ -28,12 +28,10 @@ import {
 import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { type Kannel, startKannel } from '#test/support/sms/kannel.ts';
 
-const [mia, leo, ida, noah] = [
-  'mia@client.example',
-  'leo@client.example',
-  'ida@client.example',
-  'noah@client.example',
-];
+const mia = 'mia@client.example';
+const leo = 'leo@client.example';
+const ida = 'ida@client.example';
+const noah = 'noah@client.example';
 const MIA = '+41791234567';
 const WAIT_MS = 60_000;
 

@@ -40,7 +40,8 @@ describe('the supervisor', () => {
 
   it('restores the previous settings if a process cannot start with the new ones', async () => {
     const text = readFileSync(gateway.settingsFile, 'utf8');
-    const [ledger, web] = [pidOf('ledger'), pidOf('web')];
+    const ledger = pidOf('ledger');
+    const web = pidOf('web');
     const port = await freePort();
     const taken = new URL(gateway.webUrl).port;
     writeFileSync(
@@ -133,7 +134,8 @@ describe('the run level', () => {
     const mail = await begun('two@example.org');
     await setLevel('stopped');
     await when(isRefusing);
-    const [before, web] = [pidOf('ledger'), pidOf('web')];
+    const before = pidOf('ledger');
+    const web = pidOf('web');
     await gateway.admin.mutate('system.restart', { process: 'ledger', reason: 'try' });
     assert.notEqual(pidOf('ledger'), before);
     assert.equal(pidOf('web'), web);

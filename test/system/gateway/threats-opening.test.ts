@@ -164,7 +164,8 @@ describe("someone else's ciphertext", () => {
     await submit(stage.gateway.outsidePort, { from: bob, to: [alice, carol], mail });
     const of = (address: string) =>
       stage.gateway.arrival(address, (m) => m.text.includes('<t3-both@threats.example>'));
-    const [hers, other] = [await of(carol), await of(alice)];
+    const hers = await of(carol);
+    const other = await of(alice);
     assert.match(shownText(hers), /only for carol/);
     assert.deepEqual(hers.recipients, [carol]);
     assert.equal(statusOf(other), 'not-opened');
@@ -176,7 +177,8 @@ describe("someone else's ciphertext", () => {
       const pem = readFileSync(join(stage.partner.folder, name));
       return Buffer.from(new X509Certificate(pem).serialNumber, 'hex');
     };
-    const [hers, other] = [serial('carol.pem'), serial('alice.pem')];
+    const hers = serial('carol.pem');
+    const other = serial('alice.pem');
     assert.equal(hers.length, other.length, 'serial numbers of one length');
     const der = stage.encrypted(SECRET, ['carol.pem']);
     const at = der.indexOf(hers);

@@ -229,7 +229,8 @@ describe('Bcc recipients', () => {
           address,
           (m) => m.recipients.includes(address) && m.text.includes('pkcs7-mime'),
         );
-      const [open, hidden] = [await of(bob), await of(blind)];
+      const open = await of(bob);
+      const hidden = await of(blind);
       assert.deepEqual(open.recipients, [bob]);
       assert.deepEqual(hidden.recipients, [blind]);
       const serials = (mail: CapturedMail): string[] => {

@@ -14,7 +14,9 @@ import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '#test/support/
 import { alice, type Visitor, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
-const [mia, leo, tom] = ['mia@client.example', 'leo@client.example', 'tom@files.example'];
+const mia = 'mia@client.example';
+const leo = 'leo@client.example';
+const tom = 'tom@files.example';
 const CONTACT = '/contact/example.org';
 const WAIT_MS = 60_000;
 let clamd: ScannerProgram;
@@ -102,7 +104,9 @@ describe('a virus is quarantined', () => {
     it(`before it ${how}`, async () => {
       const content = btoa(VIRUS.padStart(1_200_000)).replace(/.{76}/g, '$&\r\n');
       await stage.send({
-        ...{ to: [recipient], subject: 'Large', body: content },
+        to: [recipient],
+        subject: 'Large',
+        body: content,
         headers:
           'Content-Type: application/octet-stream; name=a.exe\r\nContent-Transfer-Encoding: base64\r\n',
       });

@@ -26,7 +26,9 @@ import { until } from '#test/support/gateway/until.ts';
 import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '#test/support/gateway/virus-scanners.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
-const [bob, carol, DECRYPT] = ['bob@partner.example', 'carol@example.org', 'decrypt@gateway.example.org'];
+const bob = 'bob@partner.example';
+const carol = 'carol@example.org';
+const DECRYPT = 'decrypt@gateway.example.org';
 const WAIT_MS = 60_000;
 let clamd: ScannerProgram;
 let gateway: Gateway;
@@ -93,7 +95,9 @@ const message = (from: string, to: string, subject: string, entity: string): str
   `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\n${entity}`;
 const send = (from: string, to: string, subject: string, entity: string): Promise<string> =>
   submit(from === bob ? gateway.outsidePort : gateway.insidePort, {
-    ...{ from, to: [to], full: true },
+    from,
+    to: [to],
+    full: true,
     mail: message(from, to, subject, entity),
   });
 const titled = (subject: string) => (mail: { text: string }) => mail.text.includes(`Subject: ${subject}\r\n`);

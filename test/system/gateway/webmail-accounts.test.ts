@@ -130,10 +130,12 @@ describe('webmail accounts', () => {
   });
 
   it('are reset only for the single address in To', async () => {
-    const [ada, leo] = ['ada@client.example', 'leo@client.example'];
+    const ada = 'ada@client.example';
+    const leo = 'leo@client.example';
     const passwordOf = async (to: string) =>
       stage.passwordFor(await stage.send({ to: [to], subject: 'First' }));
-    const [adas, leos] = [await passwordOf(ada), await passwordOf(leo)];
+    const adas = await passwordOf(ada);
+    const leos = await passwordOf(leo);
     const subject = '{webmail-reset} New password';
     await stage.send({ to: [ada, leo], subject });
     await stage.gateway.arrival('alice@example.org', ({ text }) =>
@@ -193,7 +195,8 @@ describe('webmail accounts', () => {
   });
 
   it('get a message once even if the address is listed twice, and reveal no Bcc recipient', async () => {
-    const [eva, blind] = ['eva@client.example', 'blind@client.example'];
+    const eva = 'eva@client.example';
+    const blind = 'blind@client.example';
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
     const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);

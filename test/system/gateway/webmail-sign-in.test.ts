@@ -201,7 +201,8 @@ describe('signing in to webmail', () => {
 
   it('opens a message that needs an SMS with nothing else, and says if the SMS was not sent', async () => {
     await stage.gateway.admin.mutate('sms.setNumber', { address: leo, number: NUMBER, reason: 'test' });
-    const [texted, mailed] = [(await send(leo, 'texted')).link, (await send(leo, 'mailed')).link];
+    const texted = (await send(leo, 'texted')).link;
+    const mailed = (await send(leo, 'mailed')).link;
     const history = await stage.gateway.admin.query<{ kind: string }[]>('webmail.history', { address: leo });
     assert.ok(history.some(({ kind }) => kind === 'PhoneNumberSet'));
     const visitor = stage.visitor();

@@ -75,7 +75,10 @@ async function machine(): Promise<Machine> {
     () => output,
   );
   return {
-    ...{ url: `http://127.0.0.1:${port}`, token: /SGW1\.\S+/.exec(output)?.[0] ?? '', start, stop },
+    url: `http://127.0.0.1:${port}`,
+    token: /SGW1\.\S+/.exec(output)?.[0] ?? '',
+    start,
+    stop,
     async remove() {
       await stop();
       rmSync(folder, { recursive: true, force: true });

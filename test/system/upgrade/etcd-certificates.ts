@@ -41,7 +41,8 @@ export async function extendEtcdCertificates(configs: readonly string[], scratch
   }
   for (const { cluster } of layouts)
     for (const name of CERTIFICATES) {
-      const [file, issuer] = [certificateFile(cluster, name), issuingAuthorityName(name)];
+      const file = certificateFile(cluster, name);
+      const issuer = issuingAuthorityName(name);
       if (!existsSync(file)) continue; // Only voters have all of them.
       const request = x509(['-x509toreq', '-in', file, '-key', keyFile(cluster, name), ...SAME_EXTENSIONS]);
       const signer = ['-CA', authorityFile(cluster, issuer), '-CAkey', keyOf(issuer)];

@@ -42,7 +42,8 @@ it('keeps a connection rule for one client ahead of a new rule for its network',
     ['192.0.2.17', '192.0.2.0/24', '192.0.3.0/24'],
     ['2001:db8::17', '2001:DB8:0::/48', '2001:db8:1::/48'],
   ] as const) {
-    const [single, all] = [{ peers: [client] }, { peers: [network] }];
+    const single = { peers: [client] };
+    const all = { peers: [network] };
     assert.equal(findInsertPosition(all, [single, {}]), 1);
     assert.equal(findInsertPosition(single, [all, {}]), 0);
     assert.equal(findInsertPosition({ peers: [other] }, [single, {}]), 0);

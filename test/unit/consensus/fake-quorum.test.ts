@@ -8,7 +8,8 @@ import { type Fate, NO_FAULTS, randomFaults } from '#test/support/consensus/quor
 
 keyValueQuorumContract('FakeQuorum', async () => {
   const quorum = new FakeQuorum();
-  const [first, second] = [quorum.client(), quorum.client()];
+  const first = quorum.client();
+  const second = quorum.client();
   return {
     one: first,
     two: second,

@@ -9,7 +9,11 @@ import { draft } from '#test/support/consensus/scratch-log.ts';
 function eventOf(position: bigint, prev: Uint8Array, text: string): StoredEvent {
   const placed = {
     ...draft('thing/1', { kind: text, actor: text, reason: text, payload: Uint8Array.of(0, 255) }),
-    ...{ position, generation: 1, version: 1, node: text, prev: Uint8Array.from(prev) },
+    position,
+    generation: 1,
+    version: 1,
+    node: text,
+    prev: Uint8Array.from(prev),
   };
   return { ...placed, hash: sha256Digest(encodeCanonical(placed)), signature: new Uint8Array(64).fill(7) };
 }

@@ -137,7 +137,8 @@ describe('a redaction', () => {
     assert.ok((await filesContaining(folder, 'quixberg')).length > 1);
     await erase(log, ANNA, GONE);
     assert.equal(await log.snapshots.load('models'), null);
-    let [isDone, appended] = [false, 0];
+    let isDone = false;
+    let appended = 0;
     const appending = (async () => {
       for (; !isDone; appended++) await log.append([draft('other')], ANY);
     })();

@@ -86,7 +86,9 @@ export function ApprovalsPage() {
     truncationNote: string | false = false,
   ) => (
     <DataTable<ApprovalRow>
-      {...{ title, rows, truncationNote }}
+      title={title}
+      rows={rows}
+      truncationNote={truncationNote}
       name={title}
       empty={<EmptyList icon={IconUsers} topic="approvals.none" />}
       columns={[

@@ -52,7 +52,9 @@ function buildQuery(filters: Filters, names: EventNames) {
   const matches = needle === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(needle));
   const view = resolveView(filters);
   return {
-    ...{ search, actor, kind },
+    search,
+    actor,
+    kind,
     orKinds: matches.slice(0, KINDS_MAX).map(([eventKind]) => eventKind),
     category: view === 'all' ? undefined : view,
     fromMs: timeOrNull(fromWallTime(from)),

@@ -104,7 +104,9 @@ export function QuarantineView() {
         </FilterBar>
         <CursorTable
           name={t('held.page')}
-          {...{ pages, columns, order }}
+          pages={pages}
+          columns={columns}
+          order={order}
           rowKey={(row) => `${row.gateway} ${row.holdId}`}
           empty={
             isFiltered ? (

@@ -76,7 +76,8 @@ export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
         bare
         name={t('queue.domains')}
         rows={list.domains}
-        {...{ columns, empty }}
+        columns={columns}
+        empty={empty}
         rowKey={(row) => row.domain}
         onOpen={(row) => onOpen(row.domain)}
         truncationNote={list.hasMoreDomains && t('queue.moreDomains')}

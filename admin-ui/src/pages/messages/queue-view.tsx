@@ -139,7 +139,10 @@ export function QueueView() {
         ) : (
           <CursorTable
             name={t('queue.title')}
-            {...{ pages, columns, order, empty }}
+            pages={pages}
+            columns={columns}
+            order={order}
+            empty={empty}
             rowKey={(row) => `${row.gateway} ${row.queueId}`}
             {...(can('queue.actOnQueued') && {
               rowActions: (row: Row) => (

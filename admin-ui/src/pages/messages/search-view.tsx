@@ -115,7 +115,12 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   const encryption = oneOf(PROTECTIONS, migrateValue(filters.left));
   const status = oneOf(STATUSES, migrateValue(filters.status ?? filters.state));
   const request = {
-    ...{ search, from, to, address, rule, direction },
+    search,
+    from,
+    to,
+    address,
+    rule,
+    direction,
     sinceMs: parseTime(filters.since),
     untilMs: parseTime(filters.until),
     order: isOldestFirst ? ('atMs' as const) : undefined,
@@ -218,7 +223,9 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
       </FilterBar>
       <CursorTable
         name={t(isRejectedOnly ? 'nav.page.rejected' : 'mails.title')}
-        {...{ pages, columns, order }}
+        pages={pages}
+        columns={columns}
+        order={order}
         rowKey={(row) => row.id}
         sort={(rows) =>
           applyView(rows, columns, {

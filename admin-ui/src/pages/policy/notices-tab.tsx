@@ -153,7 +153,9 @@ function NoticeForm(props: NoticeFormProps) {
         </Stack>
       </fieldset>
       <NoticePreview
-        {...{ domain, language, kind }}
+        domain={domain}
+        language={language}
+        kind={kind}
         template={draft}
         branding={isRebranded ? branding : undefined}
       />
@@ -197,7 +199,12 @@ export function NoticesTab() {
           load={loadTemplates}
           renderForm={(domain, own, domainLanguage, inherited) => (
             <NoticeForm
-              {...{ domain, own, inherited, placeholders: placeholdersByKind, kind, setKind }}
+              domain={domain}
+              own={own}
+              inherited={inherited}
+              placeholders={placeholdersByKind}
+              kind={kind}
+              setKind={setKind}
               language={
                 selection?.domain === domain
                   ? selection.language

@@ -92,7 +92,8 @@ function describeSettings(ruleSet: RuleSet, t: TFunction): Map<string, readonly 
 }
 
 function settingChanges(before: RuleSet, after: RuleSet, t: TFunction) {
-  const [oldSettings, newSettings] = [describeSettings(before, t), describeSettings(after, t)];
+  const oldSettings = describeSettings(before, t);
+  const newSettings = describeSettings(after, t);
   const difference = (values: readonly string[] = [], others: readonly string[] = []): string[] => [
     ...new Set(values).difference(new Set(others)),
   ];

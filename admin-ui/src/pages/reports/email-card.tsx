@@ -69,7 +69,8 @@ function RecipientsDialog({ to, onClose }: { to: readonly string[]; onClose(): v
       invalidates={[trpc.reports.recipients]}
       validate={() => form.check({ to: malformed && t('reports.email.malformed', { address: malformed }) })}
       onSubmit={() => api.reports.setRecipients.mutate({ to: addresses })}
-      {...{ form, onClose }}
+      form={form}
+      onClose={onClose}
     >
       <TextInput
         label={t('reports.email.to')}

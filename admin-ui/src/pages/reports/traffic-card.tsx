@@ -67,7 +67,8 @@ function Plots({ flow: { rows, stepMs, silent: unreachable } }: { flow: Flow }) 
             title={t(`traffic.plot.${name}`)}
             aggregation={name === 'queue' ? 'most' : 'sum'}
             times={rows.map(({ fromMs }) => fromMs)}
-            {...{ stepMs, series }}
+            stepMs={stepMs}
+            series={series}
           />
         ))}
       </SimpleGrid>

@@ -68,7 +68,9 @@ function save(values: Values, reason: string): Promise<unknown> {
     provider: toProvider(values),
     defaultCountry: countryCode(values.defaultCountry) || null,
     countries: splitList(values.countries).map(countryCode),
-    ...{ directoryAttribute, perDay, perNumberPerHour },
+    directoryAttribute,
+    perDay,
+    perNumberPerHour,
   };
   return api.sms.set.mutate({ settings, secret: values.secret || undefined, reason });
 }

@@ -22,8 +22,13 @@ const IDLE_TIMEOUT_MS = 5 * 60_000; // A store can take minutes to assemble the 
  * credentials.
  */
 const FORBIDDEN_RANGES = allowedRanges([
-  ...['169.254.0.0/16', 'fe80::/10'],
-  ...['fd00:ec2::254', 'fd20:ce::254', '100.100.100.200', '192.0.0.192', '168.63.129.16'],
+  '169.254.0.0/16',
+  'fe80::/10',
+  'fd00:ec2::254',
+  'fd20:ce::254',
+  '100.100.100.200',
+  '192.0.0.192',
+  '168.63.129.16',
 ]);
 
 export interface S3Connection extends HttpSettings {
@@ -190,8 +195,13 @@ function createS3Client(access: S3Access, stopSignal: AbortSignal): S3Client {
 
     async function attempt(): Promise<S3Response | Failure> {
       const { url, headers } = await new AwsV4Signer({
-        ...{ accessKeyId, secretAccessKey, region, service: 's3' },
-        ...{ method, url: address.href, headers: digests },
+        accessKeyId,
+        secretAccessKey,
+        region,
+        service: 's3',
+        method,
+        url: address.href,
+        headers: digests,
       }).sign();
       const request = { url, method, headers: Object.fromEntries(headers), body, signal };
       const message = await sendToStore(access, request);

@@ -169,12 +169,18 @@ function mergeCloud(
   if (secretFile !== undefined && secret === '')
     throw new UsageError(`--secret-file: ${secretFile} is empty`);
   return {
-    ...{ ...current, provider, secret },
+    ...current,
+    provider,
+    secret,
     ...(secret !== '' && { expiresOn: null }), // The date was that of the old secret.
     ...omitUndefined({
-      ...{ tenant, clientId, admin, readsMailboxes: input.sharedMailboxes },
+      tenant,
+      clientId,
+      admin,
+      readsMailboxes: input.sharedMailboxes,
       expiresOn: secretExpires === 'never' ? null : secretExpires,
-      ...{ signInUrl: emptyIfDefault(input.signInUrl), apiUrl: emptyIfDefault(input.apiUrl) },
+      signInUrl: emptyIfDefault(input.signInUrl),
+      apiUrl: emptyIfDefault(input.apiUrl),
     }),
   };
 }

@@ -200,7 +200,9 @@ const toListOptions = ({
   allowRemovals,
   reason,
 }: Values<typeof importOptions>) => ({
-  ...{ list, columns, reason },
+  list,
+  columns,
+  reason,
   isPartial: keepOthers,
   confirmed: allowRemovals,
 });

@@ -130,7 +130,8 @@ function diffFields(before: object, after: object) {
   const fields = Object.entries(after);
   const compared = Object.fromEntries(fields.filter(([name]) => name in before));
   const context = Object.fromEntries(fields.filter(([name]) => !(name in before)));
-  const [old, current] = [flattenEntries(before, true), flattenEntries(compared, true)];
+  const old = flattenEntries(before, true);
+  const current = flattenEntries(compared, true);
   const lines = new Map([...old, ...current].map((line) => [line.exact, line]));
   // The order of list items matters, but the order of fields does not.
   const sorted = (side: readonly Entry[]): string =>

@@ -31,7 +31,8 @@ export function describeDisclosure(
         return text === '' ? [] : `${field.replace(/Ms$/, '')}=${text}`;
       })
       .join(' ') || 'all messages';
-  const [about, repeatKey] = [formatFilters(1), formatFilters(TIME_STEP_MS)];
+  const about = formatFilters(1);
+  const repeatKey = formatFilters(TIME_STEP_MS);
   if (input.isExport !== true) return { type, what: procedure, about, repeatKey };
   // Every export is recorded, but its later pages are repetitions.
   const isFirstPage = !(onlyExports ? input.after : input.before);

@@ -14,7 +14,8 @@ export function sortedRows<Row>(rows: readonly Row[], order: string | undefined)
   const sign = order.startsWith('-') ? -1 : 1;
   const field = order.replace(/^-/, '') as keyof Row;
   return rows.toSorted((a, b) => {
-    const [x = null, y = null] = [a[field], b[field]];
+    const x = a[field] ?? null;
+    const y = b[field] ?? null;
     if (x === null || y === null) return Number(x === null) - Number(y === null);
     return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
   });

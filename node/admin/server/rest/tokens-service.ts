@@ -46,7 +46,11 @@ export function tokensService(deps: ServiceDeps) {
       const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
       const command = {
         type: 'MakeApiToken' as const,
-        ...{ tokenId: id, sha256: hashToken(token), maker: actor.actor, scope, days },
+        tokenId: id,
+        sha256: hashToken(token),
+        maker: actor.actor,
+        scope,
+        days,
         organisation: organisation === null ? null : requireKnownOrganisation(deps.models, organisation),
       };
       const created = await perform(deps, apiTokenDecider, apiTokenStream(id), command, actor);

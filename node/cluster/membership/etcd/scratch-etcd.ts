@@ -138,10 +138,18 @@ async function startStandalone(
   const [client, peer] = await Promise.all([findFreeAddress(), findFreeAddress()]);
   const self = { name: file.node, peerUrl: `https://${peer}` };
   const args = buildCommandLine(version, {
-    ...{ self, members: [self], state: 'existing', token: 'scratch', dataFolder: join(folder, 'data') },
-    ...{ listenPeer: self.peerUrl, listenClient: `https://${client}`, clientUrl: `https://${client}` },
+    self,
+    members: [self],
+    state: 'existing',
+    token: 'scratch',
+    dataFolder: join(folder, 'data'),
+    listenPeer: self.peerUrl,
+    listenClient: `https://${client}`,
+    clientUrl: `https://${client}`,
     files: etcdFiles(folder),
-    ...{ heartbeatMs, quotaBytes, corruptCheck: false },
+    heartbeatMs,
+    quotaBytes,
+    corruptCheck: false,
   });
   const environment = startEnvironment(version, process.arch);
   await ensureEtcd({ binary: path, args: [...args, '--force-new-cluster'], environment, folder });

@@ -71,7 +71,11 @@ export async function importFromOldEtcd(
 function createImportPorts({ local, signer, ring, file }: RecoveryImportPorts): ImportPorts {
   const { clusterId, generation } = file;
   return {
-    ...{ local, clusterId, generation, signer, keys: ring.ring },
+    local,
+    clusterId,
+    generation,
+    signer,
+    keys: ring.ring,
     onStored: (events) => void ring.apply(events),
     changesKeys: ClusterKeyRing.changesKeys,
   };

@@ -121,7 +121,12 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   writeClusterFile(layout, { ...CLUSTER_FILE_DEFAULTS, ...membership, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
   return {
-    ...{ node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages },
+    node,
+    role,
+    clusterId,
+    members: members.map(({ name }) => name),
+    movedTo,
+    messages,
     needsPartitionPolicy: hasMultipleSites(members) && (response.shadow ?? 'auto') === 'auto',
     async setPartitionPolicy(whenCutOff) {
       if (response.shadow === null)

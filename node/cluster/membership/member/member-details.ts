@@ -66,15 +66,15 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
   const progress = [...(await describeProgress(ports)), ...pendingUpgrades(view)];
   const { settling } = ports.reconciler;
   return {
-    ...{
-      engine: etcdMemberList,
-      external,
-      room: storage,
-      warnings: [...warnings],
-      advice: [...advice],
-      engineFault,
-    },
-    ...{ progress, settling, mayCallOff: false },
+    engine: etcdMemberList,
+    external,
+    room: storage,
+    warnings: [...warnings],
+    advice: [...advice],
+    engineFault,
+    progress,
+    settling,
+    mayCallOff: false,
     hasFormerVoter: await hasFormerVoter(ports, administration),
   };
 }
@@ -123,7 +123,9 @@ async function loadStorage(ports: DetailsPorts, bytes: number): Promise<EtcdStor
     floor: String(floor),
     head: String(head),
     heldBy: holder ? heldBy.replace(holder.node, () => holder.name) : heldBy,
-    ...{ bytes, quotaBytes, isLarge: bytes > quotaBytes * LARGE_FRACTION },
+    bytes,
+    quotaBytes,
+    isLarge: bytes > quotaBytes * LARGE_FRACTION,
   };
 }
 

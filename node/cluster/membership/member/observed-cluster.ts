@@ -55,7 +55,10 @@ export function toObservedMembers(
     const position = storedPosition(member);
     const isAlive = role === 'witness' ? (etcdMember?.answers ?? null) : isPartitioned ? null : member.alive;
     return {
-      ...{ node, name, role, position },
+      node,
+      name,
+      role,
+      position,
       alive: node === view.self || isAlive,
       behind: position === null ? null : Number(head - position),
       engine: etcdMember

@@ -137,7 +137,16 @@ async function openRecovering(
     while (!stop.signal.aborted) {
       try {
         await beginGeneration({
-          ...{ settings, layout, log, keys, client, local, ring, file, notify, markIrreversible },
+          settings,
+          layout,
+          log,
+          keys,
+          client,
+          local,
+          ring,
+          file,
+          notify,
+          markIrreversible,
           signer: identity.signer,
         });
         reopen();

@@ -37,7 +37,11 @@ export async function openReadOnly(
     reason,
     superseded: obstacle === 'fenced',
     members: file.members.map(({ node, name, role, site, peerAddress }) => ({
-      ...{ node, name, role, site, peerAddress },
+      node,
+      name,
+      role,
+      site,
+      peerAddress,
       alive: node === file.node,
       spoolEpoch: 1,
       spoolOwner: node,

@@ -81,7 +81,12 @@ export function createHolderSide(
     log,
   });
   const standby = new StandbyTakeover({
-    ...{ view, nowNs, getOwnerNotes, getMessageStates, settledEpoch, log },
+    view,
+    nowNs,
+    getOwnerNotes,
+    getMessageStates,
+    settledEpoch,
+    log,
     afterMs: () => settings.cluster.takeoverAfterMs,
     nowMs: Date.now,
     listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],

@@ -90,7 +90,15 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
   };
   const originals = createRetainedOriginals(layout, log);
   const reconcile: CopyReconciler = new CopyReconciler({
-    ...{ layout, registry, copies, notifier, originals, view, listRemoteCopies, nowNs, log },
+    layout,
+    registry,
+    copies,
+    notifier,
+    originals,
+    view,
+    listRemoteCopies,
+    nowNs,
+    log,
     isUnclaimed: holderCallbacks.isUnclaimed,
     ownSpool: () => ownSpool,
     drain: () => drain,
@@ -116,7 +124,10 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
   const getMessageStates = (ids: readonly string[]): Promise<MessageState[]> =>
     readMessageStates(layout, ids, (queueId) => drain.isHolding(queueId));
   const standbyCheck: StandbyCheck = new StandbyCheck({
-    ...{ view, nowNs, getMessageStates, log },
+    view,
+    nowNs,
+    getMessageStates,
+    log,
     waitMs() {
       const { takeoverAfterMs } = settings.cluster;
       return takeoverAfterMs === 'never' ? 0 : Math.min(takeoverAfterMs, settings.spool.selfFenceGraceMs);

@@ -80,8 +80,13 @@ export class StandbyCheck {
 
   #getCheck(node: string): Check {
     const check = this.#checks.get(node) ?? {
-      ...{ knownUntilNs: 0n, listed: new Set<string>(), isClear: false },
-      ...{ silentMs: 0, failedNs: null, dueNs: 0n, decision: null },
+      knownUntilNs: 0n,
+      listed: new Set<string>(),
+      isClear: false,
+      silentMs: 0,
+      failedNs: null,
+      dueNs: 0n,
+      decision: null,
     };
     this.#checks.set(node, check);
     return check;
@@ -94,7 +99,8 @@ export class StandbyCheck {
     const pair = findPair(view);
     return view.members.flatMap(({ node, role }) => {
       if (node === view.self || role === 'witness') return [];
-      const [check, isStandby] = [this.#getCheck(node), node === pair?.standby];
+      const check = this.#getCheck(node);
+      const isStandby = node === pair?.standby;
       return isStandby || !check.isClear ? [{ node, check, isStandby }] : [];
     });
   }

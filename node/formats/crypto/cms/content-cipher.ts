@@ -69,7 +69,8 @@ export interface SendCipher {
 export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
   const extension = resolveExtensionCipher(cipher);
   if (extension !== null) {
-    const [key, nonce] = [randomBytes(extension.keyBytes), randomBytes(extension.nonceBytes)];
+    const key = randomBytes(extension.keyBytes);
+    const nonce = randomBytes(extension.nonceBytes);
     const identifier = algorithm(extension.oid, octetString(nonce));
     const begin = (): Cipheriv => extension.encrypt(key, nonce);
     return { key, authenticated: extension.authenticated, identifier, begin };

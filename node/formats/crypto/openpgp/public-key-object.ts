@@ -47,10 +47,8 @@ function pointToJwk(key: AnyKeyPacket, point: Uint8Array): JsonWebKey | null {
   const coordinates = point.subarray(1);
   if (crv.endsWith('25519'))
     return point[0] === NATIVE_POINT ? { kty: 'OKP', crv, x: base64Url(coordinates) } : null;
-  const [x, y] = [
-    coordinates.subarray(0, coordinates.length / 2),
-    coordinates.subarray(coordinates.length / 2),
-  ];
+  const x = coordinates.subarray(0, coordinates.length / 2);
+  const y = coordinates.subarray(coordinates.length / 2);
   return point[0] === UNCOMPRESSED ? { kty: 'EC', crv, x: base64Url(x), y: base64Url(y) } : null;
 }
 

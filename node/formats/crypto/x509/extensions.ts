@@ -232,7 +232,8 @@ function readSubtrees(cursor: BerCursor | undefined): Subtree[] {
   return readAll(cursor, (subtrees) => {
     const subtree = subtrees.sequence();
     const base = readGeneralName(subtree.next());
-    const [minimum, maximum] = [readOptionalCount(subtree, 0), readOptionalCount(subtree, 1)];
+    const minimum = readOptionalCount(subtree, 0);
+    const maximum = readOptionalCount(subtree, 1);
     subtree.finish();
     return { base, hasDistance: (minimum ?? 0) !== 0 || maximum !== null };
   });

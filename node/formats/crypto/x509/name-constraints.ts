@@ -77,7 +77,8 @@ function matchMailbox(mailbox: string, base: string): SubtreeMatch {
   const baseAt = base.lastIndexOf('@');
   if (baseAt < 0) return toMatch(isHostWithin(host, base));
   if (host !== canonicalDomain(base.slice(baseAt + 1))) return 'no';
-  const [local, baseLocal] = [mailbox.slice(0, at), base.slice(0, baseAt)];
+  const local = mailbox.slice(0, at);
+  const baseLocal = base.slice(0, baseAt);
   if (local === baseLocal) return 'yes';
   // These differ under RFC 5280 §7.5 but are the same mailbox in practice, so they are neither permitted nor clear of
   // an exclusion.

@@ -113,7 +113,8 @@ export function readCertificateId(cursor: BerCursor): CertificateId {
   const { oid } = readAlgorithm(fields);
   const hash = Object.hasOwn(HASHES, oid) ? (HASHES[oid as keyof typeof HASHES] as IdHash) : null;
   if (hash === null) throw malformed(`a certificate named by the hash ${oid}`);
-  const [issuerName, issuerKey] = [fields.octets(), fields.octets()];
+  const issuerName = fields.octets();
+  const issuerKey = fields.octets();
   const serial = fields.next(TAG.integer).content;
   fields.finish();
   return { hash, issuerName, issuerKey, serial };

@@ -23,13 +23,23 @@ const HEADINGS = new Map(Object.entries({ h1: 19, h2: 16, h3: 13.5, h4: 12, h5: 
 const FONT_SIZES = [7.5, 8, 10, 11, 13.5, 17, 22, 28];
 const KEYWORD_SIZES = new Map(
   Object.entries({
-    ...{ 'xx-small': 7.5, 'x-small': 8, small: 9.5, medium: 11, large: 13.5, 'x-large': 17, 'xx-large': 22 },
+    'xx-small': 7.5,
+    'x-small': 8,
+    small: 9.5,
+    medium: 11,
+    large: 13.5,
+    'x-large': 17,
+    'xx-large': 22,
   }),
 );
 
 const LIST_TYPES = new Map(
   Object.entries({
-    ...{ 1: 'decimal', a: 'lower-alpha', A: 'upper-alpha', i: 'lower-roman', I: 'upper-roman' },
+    1: 'decimal',
+    a: 'lower-alpha',
+    A: 'upper-alpha',
+    i: 'lower-roman',
+    I: 'upper-roman',
   }),
 );
 const MARKERS = new Set(

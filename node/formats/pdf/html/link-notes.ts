@@ -33,7 +33,8 @@ export class LinkNotes {
 export function resolveDirectUrl(href: string, linkText: string): string | null {
   const target = parseLinkTarget(href);
   if (target === null) return null;
-  const [text, url] = [normaliseUrl(linkText), normaliseUrl(target)];
+  const text = normaliseUrl(linkText);
+  const url = normaliseUrl(target);
   const isPrefix = url.startsWith(text) && /^(?:[/?#]|$)/.test(url.slice(text.length));
   return isPrefix || !ADDRESS.test(linkText.replace(/\p{Cf}/gu, '')) ? toSafeLinkUrl(target) : null;
 }

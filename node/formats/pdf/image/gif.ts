@@ -91,7 +91,13 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
   const suffix = new Uint8Array(CODES_MAX);
   const stack = new Uint8Array(CODES_MAX);
   const out = new Uint8Array(count);
-  let [bits, next, previous, first, written, bitBuffer, bitCount] = [codeBits + 1, clear + 2, -1, 0, 0, 0, 0];
+  let bits = codeBits + 1;
+  let next = clear + 2;
+  let previous = -1;
+  let first = 0;
+  let written = 0;
+  let bitBuffer = 0;
+  let bitCount = 0;
   for (const octet of data) {
     bitBuffer |= octet << bitCount;
     bitCount += 8;
@@ -100,7 +106,9 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
       bitBuffer >>>= bits;
       bitCount -= bits;
       if (code === clear) {
-        [bits, next, previous] = [codeBits + 1, clear + 2, -1];
+        bits = codeBits + 1;
+        next = clear + 2;
+        previous = -1;
         continue;
       }
       if (code === clear + 1) return written === count ? out : null;

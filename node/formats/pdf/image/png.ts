@@ -203,7 +203,10 @@ function interlacePasses({ width, height, isInterlaced }: PngHeader): Pass[] {
     [0, 1, 1, 2],
   ] as const;
   return starts.map(([x, y, dx, dy]) => ({
-    ...{ x, y, dx, dy },
+    x,
+    y,
+    dx,
+    dy,
     width: Math.max(0, Math.ceil((width - x) / dx)),
     height: Math.max(0, Math.ceil((height - y) / dy)),
   }));

@@ -59,7 +59,8 @@ function resample(image: PdfImage, pixels: Uint8Array, scale: number) {
   const width = Math.max(1, Math.round(image.width * scale));
   const height = Math.max(1, Math.round(image.height * scale));
   const { orientation } = image;
-  const [flipsX, flipsY] = [[2, 3, 6, 7].includes(orientation), [3, 4, 7, 8].includes(orientation)];
+  const flipsX = [2, 3, 6, 7].includes(orientation);
+  const flipsY = [3, 4, 7, 8].includes(orientation);
   const [stepX, stepY] = isTransposed(orientation) ? [image.height, 1] : [1, image.width];
   /** Red, green, blue, and the number of pixels. */
   const sums = new Float32Array(width * height * 4);

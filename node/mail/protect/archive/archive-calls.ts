@@ -34,7 +34,9 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
   let decrypted: Uint8Array | null = null;
   async function stop(): Promise<void> {
     const stopping = pool?.stop();
-    [pool, chunks, decrypted] = [null, [], null];
+    pool = null;
+    chunks = [];
+    decrypted = null;
     await stopping;
   }
   const idleTimer = setTimeout(

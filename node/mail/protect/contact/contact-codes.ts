@@ -55,7 +55,8 @@ export function createContactCodes(ports: ContactPorts & CodePorts): ContactCode
   /** Counts a code and returns 0, or returns the time until one may be sent. */
   function consumeQuota(address: string, peer: string): number {
     const atMs = nowMs();
-    const [mailboxKey, networkKey] = [`to ${senderKey(address)}`, `network ${toNetworkKey(peer)}`];
+    const mailboxKey = `to ${senderKey(address)}`;
+    const networkKey = `network ${toNetworkKey(peer)}`;
     const waitMs = Math.max(
       rateWaitMs(usage.get(mailboxKey), MAILBOX_HOURLY_LIMIT, HOUR_MS, atMs),
       rateWaitMs(usage.get(mailboxKey), MAILBOX_DAILY_LIMIT, DAY_MS, atMs),
@@ -77,8 +78,13 @@ export function createContactCodes(ports: ContactPorts & CodePorts): ContactCode
       if (issued.kind === 'wait') return { kind: 'tooManyCodes', waitMs: issued.waitMs };
       const company = getDomainBranding(models, entered.domain, language).organisation;
       await sendNotice(ports, {
-        ...{ id: `contact code ${randomUUID()}`, spoolId: `${node}.0.contact-code`, kind: 'contactCode' },
-        ...{ from: noReplyAddress(entered.domain), fromName: company, to: parties.from, language },
+        id: `contact code ${randomUUID()}`,
+        spoolId: `${node}.0.contact-code`,
+        kind: 'contactCode',
+        from: noReplyAddress(entered.domain),
+        fromName: company,
+        to: parties.from,
+        language,
         expiresAtMs: nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
         traced: { purpose: 'code' },
         content: contactCodeNotice(language, { code: issued.code, company, minutes: CODE_VALID_MINUTES }),

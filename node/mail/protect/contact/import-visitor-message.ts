@@ -33,19 +33,24 @@ export async function importVisitorMessage(
   if (models.users.findDomain(to) === null) throw new Error('the recipient is not in a hosted domain');
   const domain = domainOf(to);
   await spool({
-    ...{ id, listener: place, author: from, recipients: [to], peerAddress: permit.peer, octets },
+    id,
+    listener: place,
+    author: from,
+    recipients: [to],
+    peerAddress: permit.peer,
+    octets,
     messageId: visitorMessageId(id, domain),
   });
   const company = getDomainBranding(models, domain, language).organisation;
   // A failure must not repeat the import, which would deliver the message twice.
   await sendNotice(ports, {
-    ...{
-      id: `confirmation ${id}`,
-      spoolId: `${ports.node}.0.contact-confirmation`,
-      kind: 'contactConfirmation',
-      language,
-    },
-    ...{ from: noReplyAddress(domain), fromName: company, to: from },
+    id: `confirmation ${id}`,
+    spoolId: `${ports.node}.0.contact-confirmation`,
+    kind: 'contactConfirmation',
+    language,
+    from: noReplyAddress(domain),
+    fromName: company,
+    to: from,
     content: confirmationNotice(language, {
       name,
       company,

@@ -73,13 +73,11 @@ export async function issueUploadLinks(
   const date = formatZonedTime(expiresAt, language, resolveTimeZone(ports.settings));
   if (isNew)
     await sendNotice(ports, {
-      ...{
-        id: `upload links ${spoolId} ${recipients.join()}`,
-        spoolId: `${ports.node}.0.upload-links`,
-        kind: 'uploadLinks',
-        language,
-        to: sender,
-      },
+      id: `upload links ${spoolId} ${recipients.join()}`,
+      spoolId: `${ports.node}.0.upload-links`,
+      kind: 'uploadLinks',
+      language,
+      to: sender,
       ...(messageId !== '' && { inReplyTo: messageId }),
       content: uploadLinksNotice(language, { subject, date, areAdded, links }),
     });

@@ -56,8 +56,16 @@ export function createMessageAdmission(
     const exceededLimit = checkQuota(ports.models.contact.settings, message);
     if (exceededLimit) return { kind: 'limited', ...exceededLimit };
     const permit = await sealVisitorToken(ports, {
-      ...{ kind: 'permit', place: 'link' in pass ? 'upload-link' : 'contact-page' },
-      ...{ from, to, name, language, id, sizeBytes, peer, expiresAtMs: atMs + PERMIT_TTL_MS },
+      kind: 'permit',
+      place: 'link' in pass ? 'upload-link' : 'contact-page',
+      from,
+      to,
+      name,
+      language,
+      id,
+      sizeBytes,
+      peer,
+      expiresAtMs: atMs + PERMIT_TTL_MS,
     });
     return { kind: 'admitted', permit };
   };

@@ -13,8 +13,12 @@ const tokenSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('permit'),
     ...parties,
-    ...{ place: z.enum(['contact-page', 'upload-link']), name: z.string(), language: z.enum(LANGUAGES) },
-    ...{ id: z.string(), sizeBytes: z.number(), peer: z.string() },
+    place: z.enum(['contact-page', 'upload-link']),
+    name: z.string(),
+    language: z.enum(LANGUAGES),
+    id: z.string(),
+    sizeBytes: z.number(),
+    peer: z.string(),
   }),
 ]);
 

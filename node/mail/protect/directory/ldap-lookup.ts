@@ -37,7 +37,11 @@ const LEVELS_MAX = 20; // Deeper group nesting is a misconfiguration and would t
 
 const ADDRESS_ATTRIBUTES = ['mail', 'proxyAddresses', 'userPrincipalName'];
 const ATTRIBUTES = [
-  ...[...ADDRESS_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES, 'memberOf', 'uid', 'objectClass'],
+  ...ADDRESS_ATTRIBUTES,
+  ...PRIMARY_GROUP_ATTRIBUTES,
+  'memberOf',
+  'uid',
+  'objectClass',
   ...DIRECTORY_ATTRIBUTES,
 ];
 const GROUP_CLASSES = ['group', 'groupofnames', 'groupofuniquenames', 'posixgroup', 'groupofurls'];
@@ -67,7 +71,9 @@ export async function lookUpUsers(
       follow: server.follow,
       ...(server.authority !== null && { trust: server.authority }),
       ...(server.user && { user: server.user }),
-      ...{ timeoutMs, bytesMax: RESPONSE_BYTES_MAX, entriesMax: ENTRIES_MAX },
+      timeoutMs,
+      bytesMax: RESPONSE_BYTES_MAX,
+      entriesMax: ENTRIES_MAX,
     };
   };
   const base = await resolveSearchBase(server.base, searchOptions(), fetch);

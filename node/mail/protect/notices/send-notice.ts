@@ -70,7 +70,10 @@ export function buildNoticeMessage(
   // With the null sender, SPF would check the gateway's host name, and DMARC would fail for a domain without DKIM keys.
   const postmaster = request.from === undefined ? null : `postmaster@${domainOf(from)}`;
   return {
-    ...{ id, spoolId, to, zone: isInternal ? 'inside' : 'outside' },
+    id,
+    spoolId,
+    to,
+    zone: isInternal ? 'inside' : 'outside',
     ...(bounces ? { kind: 'mail', sender: from } : { kind: 'notice', sender: postmaster }),
     ...(expiresAtMs !== undefined && { expiresAtMs }),
     ...(isInvitation && recent?.reportsOn && { reportsOn: recent.reportsOn }),
@@ -79,7 +82,12 @@ export function buildNoticeMessage(
     pieces: (messageId) =>
       buildNotice({
         ...request,
-        ...{ from, fromName, toName, letterhead, messageId, nowMs: nowMs() },
+        from,
+        fromName,
+        toName,
+        letterhead,
+        messageId,
+        nowMs: nowMs(),
         original: inReplyTo ? parseHeader(Buffer.from(`Message-ID: ${inReplyTo}\r\n\r\n`), 0) : null,
       }),
   };
@@ -100,7 +108,11 @@ export async function sendInternalNotice(
 ): Promise<void> {
   const ports = { layout, hostname, models, nowMs };
   const message = buildNoticeMessage(ports, {
-    ...{ id: `endings ${node} ${nowMs()} ${to}`, spoolId: `${node}.0.endings`, kind, to, csv },
+    id: `endings ${node} ${nowMs()} ${to}`,
+    spoolId: `${node}.0.endings`,
+    kind,
+    to,
+    csv,
     language: getAddressLanguage(models, to),
     content: { subject, text: lines.join('\n') },
   });

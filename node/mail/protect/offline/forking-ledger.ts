@@ -149,7 +149,8 @@ export async function createForkingLedger(
       failingSinceMs = null;
       return;
     }
-    const [archived, snapshot] = [await offline.readAside(), await offline.read()];
+    const archived = await offline.readAside();
+    const snapshot = await offline.read();
     mayHaveArchived = archived.length > 0;
     if (!mayHaveArchived && !snapshot && !fork) return merged.clear();
     const { position } = await ledger.head('quorum');

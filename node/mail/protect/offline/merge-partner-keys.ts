@@ -11,8 +11,13 @@ import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.
 import { type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
 const KINDS = [
-  ...['CertificateImported', 'CertificateTrusted', 'PartnerCapabilitiesLearnt'],
-  ...['PartnerKeyImported', 'PartnerKeyUpdated', 'PartnerKeyTrusted', 'PartnerKeyRevoked'],
+  'CertificateImported',
+  'CertificateTrusted',
+  'PartnerCapabilitiesLearnt',
+  'PartnerKeyImported',
+  'PartnerKeyUpdated',
+  'PartnerKeyTrusted',
+  'PartnerKeyRevoked',
 ];
 
 export const partnerKeyMergeRule: MergeRule = {

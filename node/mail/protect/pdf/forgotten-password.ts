@@ -47,8 +47,12 @@ async function notifySender(ports: ForgottenPasswordPorts, link: PdfLink, id: st
   const { models, node, settings } = ports;
   const language = getAddressLanguage(models, link.writer);
   await sendNotice(ports, {
-    ...{ id, spoolId: `${node}.0.pdf-forgotten`, kind: 'pdfForgotten', language },
-    ...{ to: link.writer, inReplyTo: link.messageId },
+    id,
+    spoolId: `${node}.0.pdf-forgotten`,
+    kind: 'pdfForgotten',
+    language,
+    to: link.writer,
+    inReplyTo: link.messageId,
     content: forgottenPasswordNotice(language, {
       recipient: link.recipient,
       date: formatZonedTime(link.sentAtMs, language, resolveTimeZone(settings)),

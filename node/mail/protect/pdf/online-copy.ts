@@ -40,7 +40,9 @@ export async function planOnlineCopy(
     (methods.some((method) => method !== 'password') ||
       (status === 'open' && (singleSignIn || filesSignIn !== undefined)));
   return {
-    ...{ servers, url, hasButton },
+    servers,
+    url,
+    hasButton,
     untilMs: expiresWithReplyLink ? link.expiresAtMs : receivedAtMs + webmail.policy.keepDays * DAY_MS,
     allowsReply: repliesInWebmail(pdf.policy),
     username: pdfUsername(link.sender, link.recipient),

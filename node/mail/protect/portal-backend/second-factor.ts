@@ -62,7 +62,10 @@ export async function sendCode(
   await sendNotice(deps, {
     id: `code ${id}`,
     spoolId: `${deps.node}.0.pdf-code`,
-    ...{ kind: 'signInCode', language, to: recipient, signLike: 'pdf' },
+    kind: 'signInCode',
+    language,
+    to: recipient,
+    signLike: 'pdf',
     from: writer, // The only address here that the recipient knows.
     traced: { purpose: 'code' },
     content: codeNotice(language, { site: 'portal', code, minutes: CODE_VALID_MINUTES }),

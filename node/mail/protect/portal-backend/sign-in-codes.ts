@@ -62,8 +62,14 @@ export async function sendSignInCode(
   }
   const nowMs = deps.nowMs();
   await sendNotice(deps, {
-    ...{ id: `reply code ${recipient} ${nowMs}`, spoolId: `${deps.node}.0.pdf-code`, kind: 'signInCode' },
-    ...{ language, from: writer, to: recipient, toName: link.details?.name, signLike: 'pdf' },
+    id: `reply code ${recipient} ${nowMs}`,
+    spoolId: `${deps.node}.0.pdf-code`,
+    kind: 'signInCode',
+    language,
+    from: writer,
+    to: recipient,
+    toName: link.details?.name,
+    signLike: 'pdf',
     expiresAtMs: nowMs + CODE_VALID_MINUTES * MINUTE_MS,
     traced: { purpose: 'code' },
     content: codeNotice(language, { site: 'reply', ...codeDetails }),

@@ -55,7 +55,10 @@ export async function openPartnerSpool(
   for (const folder of [incoming, ready, spare])
     if (folder) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return SpoolWriter.open({
-    ...{ incoming, ready, spare, freeBytesMin: settings.receive.freeBytesMin },
+    incoming,
+    ready,
+    spare,
+    freeBytesMin: settings.receive.freeBytesMin,
     publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey, log),
     onBroken: (error) =>
       log.fatal({ error: error.message }, `spool sync failed; no longer accepting ${contentLabel}`),

@@ -133,9 +133,17 @@ function sessionFacts(
 ): SpoolHeader['session'] {
   const { peerAddress, peerPort, localPort } = upload.session; // For the trace only.
   return {
-    ...{ sessionId: spoolId, listener: PORTAL_LISTENER, zone: 'outside', helo: 'portal', esmtp: true },
-    ...{ tls: null, authenticatedAs: session.recipient },
-    ...{ peerAddress, peerPort, localPort, receivedAtMs },
+    sessionId: spoolId,
+    listener: PORTAL_LISTENER,
+    zone: 'outside',
+    helo: 'portal',
+    esmtp: true,
+    tls: null,
+    authenticatedAs: session.recipient,
+    peerAddress,
+    peerPort,
+    localPort,
+    receivedAtMs,
   };
 }
 

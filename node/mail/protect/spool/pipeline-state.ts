@@ -59,7 +59,8 @@ export function pipelineStateWriter({
       write();
     },
     setWaitReason(spoolId, fullReason) {
-      const [previous, reason] = [reasons.get(spoolId), fullReason?.slice(0, REASON_CHARS_MAX)];
+      const previous = reasons.get(spoolId);
+      const reason = fullReason?.slice(0, REASON_CHARS_MAX);
       if (reason === previous) return;
       if (previous !== undefined) adjustCount(previous, -1);
       if (reason === undefined) reasons.delete(spoolId);

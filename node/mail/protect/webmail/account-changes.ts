@@ -187,7 +187,10 @@ async function mailFor(
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
     kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved', // legacy name
     language: resolvePartnerLanguage(ports.models, account, account.sender),
-    ...{ content, from: sender, to: address, signLike: 'webmail' },
+    content,
+    from: sender,
+    to: address,
+    signLike: 'webmail',
     bounces: isInvitation && isKnown, // To the sender of the waiting message.
   });
   const { header, pieces } = await buildSystemMailCopy(mail, ports);
@@ -203,7 +206,10 @@ async function buildInvitation(
   const stream = accountStream(account);
   const secret = await pdfKeys.webmailPassword({ stream, version: password });
   return invitationNotice(resolvePartnerLanguage(models, account, sender), {
-    ...{ sender: findSenderName(models, sender, address), address, isReminder, untilMs: invitedUntil ?? 0 },
+    sender: findSenderName(models, sender, address),
+    address,
+    isReminder,
+    untilMs: invitedUntil ?? 0,
     timeZone: resolveTimeZone(settings),
     link: invitationLink(getWebmailUrl(models, sender) ?? '', address, secret),
   });

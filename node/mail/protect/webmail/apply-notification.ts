@@ -148,7 +148,12 @@ async function emailCode(
   await sendNotice(ports, {
     id: `webmail code ${mailbox} ${atMs}`,
     spoolId: `${node}.0.webmail-code`,
-    ...{ kind: 'signInCode', language, from, to, expiresAtMs, signLike: 'webmail' },
+    kind: 'signInCode',
+    language,
+    from,
+    to,
+    expiresAtMs,
+    signLike: 'webmail',
     traced: { purpose: 'code' },
     content: codeNotice(language, { site: 'webmail', code, minutes: CODE_MINUTES }),
   });

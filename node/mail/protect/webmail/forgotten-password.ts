@@ -126,8 +126,11 @@ async function sendResetRequest(
   const link = `${url.replace(/\/+$/, '')}/${RESET_PATH}/${sealed}`;
   const language = getAddressLanguage(models, sender);
   await sendNotice(ports, {
-    ...{ id: `webmail password request ${mailbox} ${untilMs}`, spoolId: `${node}.0.webmail-account` },
-    ...{ kind: 'passwordRequest', language, to: sender },
+    id: `webmail password request ${mailbox} ${untilMs}`,
+    spoolId: `${node}.0.webmail-account`,
+    kind: 'passwordRequest',
+    language,
+    to: sender,
     content: models.approvals.protectsContent
       ? passwordReferralNotice(language, address)
       : passwordRequestNotice(language, { address, link, days: LINK_VALID_DAYS }),
@@ -162,7 +165,11 @@ async function issuePassword(
   });
   const language = getAddressLanguage(models, sender);
   await sendNotice(ports, {
-    ...{ id: requestId, spoolId: `${node}.0.webmail-account`, kind: 'passwordIssued', language, to: sender },
+    id: requestId,
+    spoolId: `${node}.0.webmail-account`,
+    kind: 'passwordIssued',
+    language,
+    to: sender,
     traced: { purpose: 'password', sender, recipient: address },
     content: passwordIssuedNotice(language, { address, password }),
   });

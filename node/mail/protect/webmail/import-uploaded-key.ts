@@ -77,7 +77,12 @@ async function notifyOwner(
   await sendNotice(ports, {
     id: `webmail key ${id}`,
     spoolId: `${node}.0.webmail-key`,
-    ...{ kind: 'keyUploaded', language, from: contact, to: address, bounces: true, signLike: 'webmail' },
+    kind: 'keyUploaded',
+    language,
+    from: contact,
+    to: address,
+    bounces: true,
+    signLike: 'webmail',
     content: ownKeyNotice(language, { address, contact }),
   });
 }

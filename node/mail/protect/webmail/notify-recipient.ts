@@ -87,7 +87,11 @@ export async function notifyRecipient(
   await sendNotice(ports, {
     id: `webmail ${note.note} ${note.item}`,
     spoolId: `${ports.node}.0.webmail-news`,
-    ...{ kind: 'webmailReminder', language, from: sender, fromName: senderName, to: address },
+    kind: 'webmailReminder',
+    language,
+    from: sender,
+    fromName: senderName,
+    to: address,
     content: mailboxReminder(language, { ...facts, sender: senderName ?? findSenderName(models, sender) }),
     traced: { purpose: 'notification', message: spoolIdOfItem(note.item) ?? undefined },
     inReplyTo: metadata.messageId,

@@ -148,8 +148,14 @@ async function notifyAll(
   const addresses = [...requesters, about?.sender, about?.sentBy].filter((address) => address !== undefined);
   for (const to of new Map(addresses.map((address) => [addressKey(address), address])).values())
     await sendReceipt(ports, {
-      ...{ ...result, id, spoolId, to, atMs, copy: { item, mailbox } },
-      ...{ subject: about?.subject ?? '', inReplyTo: about?.messageId },
+      ...result,
+      id,
+      spoolId,
+      to,
+      atMs,
+      copy: { item, mailbox },
+      subject: about?.subject ?? '',
+      inReplyTo: about?.messageId,
       writtenAtMs: about?.atMs ?? spooledAtMs(spoolId) ?? atMs,
     });
 }
@@ -190,8 +196,14 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
     links: offer?.links ?? null,
   });
   const mail = buildNoticeMessage(ports, {
-    ...{ id: `webmail ${id} ${kind} ${to}`, spoolId },
-    ...{ kind: 'receipt', language, content, fromName, to, inReplyTo },
+    id: `webmail ${id} ${kind} ${to}`,
+    spoolId,
+    kind: 'receipt',
+    language,
+    content,
+    fromName,
+    to,
+    inReplyTo,
   });
   // A reply then names the message. Part of the usual id keeps the notices about one message distinct.
   const withReference = (messageId: string): string =>

@@ -160,7 +160,11 @@ export const emailCode = (
   sendNotice(ports, {
     id: `webmail code ${randomUUID()}`,
     spoolId: `${ports.node}.0.webmail-code`,
-    ...{ kind: 'signInCode', language, from: sender, to, signLike: 'webmail' },
+    kind: 'signInCode',
+    language,
+    from: sender,
+    to,
+    signLike: 'webmail',
     expiresAtMs: ports.nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
     traced,
     content: codeNotice(language, { site: 'message', code, minutes: CODE_VALID_MINUTES }),

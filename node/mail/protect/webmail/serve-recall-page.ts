@@ -72,7 +72,11 @@ async function respond(
   const copies = entries.flatMap(({ row, recipient }) => (isOpen(row) ? recipient.copies : []));
   const remainingMs = copies.length === 0 ? 0 : latestExpiry(ports, message.atMs, copies) - ports.nowMs();
   return {
-    ...{ kind: 'message', domain: domainOf(sender), subject, sentAtMs: message.atMs, hasFailed },
+    kind: 'message',
+    domain: domainOf(sender),
+    subject,
+    sentAtMs: message.atMs,
+    hasFailed,
     rows: entries.slice(page * ROWS_PER_PAGE, (page + 1) * ROWS_PER_PAGE).map(({ row }) => row),
     pages: Math.ceil(entries.length / ROWS_PER_PAGE),
     unread: count('unread', 'waiting'),

@@ -28,9 +28,22 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   ...READ_ONLY_CODES,
   ...MISSING_MODULE_CODES,
   'no-such-method', // Another process still runs the previous version until it is restarted.
-  ...['disconnected', 'unavailable', 'unresolved', 'queue-full', 'queue-broken'],
-  ...[NO_TIME_STAMP, PERSON_UNKNOWN, LOOKUP_PENDING, CERTIFICATE_PENDING],
-  ...['ENOSPC', 'EDQUOT', 'EIO', 'EROFS', 'EMFILE', 'ENFILE', 'ENOENT'],
+  'disconnected',
+  'unavailable',
+  'unresolved',
+  'queue-full',
+  'queue-broken',
+  NO_TIME_STAMP,
+  PERSON_UNKNOWN,
+  LOOKUP_PENDING,
+  CERTIFICATE_PENDING,
+  'ENOSPC',
+  'EDQUOT',
+  'EIO',
+  'EROFS',
+  'EMFILE',
+  'ENFILE',
+  'ENOENT',
 ]);
 
 /** Either a process is stopping or the message triggers a bug in it. Only a few retries can tell which. */

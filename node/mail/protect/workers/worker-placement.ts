@@ -47,7 +47,10 @@ export function chooseWorker(
       const worker = workers[index];
       const load = worker ? (worker.large + worker.small) / (isQuick(worker) ? SMALL_PER_LARGE : 1) : 0;
       if (worker && (load === 0 || (isSmall && isQuick(worker) && load < perWorkerMax))) return index;
-      if (load < lowestLoad) [best, lowestLoad] = [index, load];
+      if (load < lowestLoad) {
+        best = index;
+        lowestLoad = load;
+      }
     }
     return best;
   }

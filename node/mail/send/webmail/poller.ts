@@ -142,7 +142,10 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const server: Server = {
       listed: null,
       followed: followServer(route, file, {
-        ...{ gateway, submissions, dial, log },
+        gateway,
+        submissions,
+        dial,
+        log,
         onResponse: (response) => onResponse(server, response),
         onError: (fault) => onError(server, fault),
       }),

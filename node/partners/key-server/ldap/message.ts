@@ -123,7 +123,8 @@ function parseRequest(operation: BerElement): LdapRequest {
   switch (operation.tag & 0x1f) {
     case OPERATION.bind: {
       const fields = operation.children();
-      const [version, name] = [fields.number(), decodeUtf8(fields.octets())];
+      const version = fields.number();
+      const name = decodeUtf8(fields.octets());
       const simple = fields.optionalContext(0);
       return { kind: 'bind', version, name, password: simple && decodeUtf8(simple.octets()) };
     }

@@ -48,9 +48,14 @@ export function replyPage(
 </dl>
 <p class="hint">${t('sentOn')} ${timeElement(pageContext.language, view.sentAtMs)}</p>
 ${composeForm(pageContext, limits, {
-  ...{ action: `${messageBase(pageContext, view)}reply`, formToken: view.formToken },
-  ...{ storageKey: view.messageKey, session: view.name, ended: t('outcomes.ended.text') },
-  ...{ submission: form.submission, message: form.message, signIn: '' },
+  action: `${messageBase(pageContext, view)}reply`,
+  formToken: view.formToken,
+  storageKey: view.messageKey,
+  session: view.name,
+  ended: t('outcomes.ended.text'),
+  submission: form.submission,
+  message: form.message,
+  signIn: '',
   above: replyAllField(pageContext, view, form),
 })}
 ${accountNav(pageContext, view)}`,

@@ -91,7 +91,10 @@ async function withLink(
   const otherSession = target.session === 'other' ? await site.getSession(request) : null;
   const { issuedPassword: issued } = target;
   const view: LinkView = {
-    ...{ pageContext, token, card, codeMethods },
+    pageContext,
+    token,
+    card,
+    codeMethods,
     hasPassword: isPasswordFirst || signIn.includes('password'),
     isIssuedPassword: issued !== null,
     isNumeric: issued !== null && (issued.isShort || issued.version === card.numericPassword),

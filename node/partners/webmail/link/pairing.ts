@@ -115,8 +115,10 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
 
 /** The key and certificate that identify this server to the gateways, generated at first start. */
 export async function loadOrCreateIdentity(folder: string, name: string, atMs: number): Promise<TlsIdentity> {
-  const [keyPath, certificatePath] = [join(folder, 'link-key.pem'), join(folder, 'link-certificate.pem')];
-  const [key, certificate] = [readTextIfExists(keyPath), readTextIfExists(certificatePath)];
+  const keyPath = join(folder, 'link-key.pem');
+  const certificatePath = join(folder, 'link-certificate.pem');
+  const key = readTextIfExists(keyPath);
+  const certificate = readTextIfExists(certificatePath);
   if (key !== null && certificate !== null) {
     const { raw } = new X509Certificate(certificate);
     return { key, certificate, fingerprint: createHash('sha256').update(raw).digest('hex') };

@@ -48,14 +48,15 @@ export function serveSubmissions(
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
     return {
-      ...{
-        mark: currentCursor(),
-        store: store.id,
-        last: store.lastChangeNumber,
-        posts: submissions.slice(0, SUBMISSIONS_MAX),
-      },
+      mark: currentCursor(),
+      store: store.id,
+      last: store.lastChangeNumber,
+      posts: submissions.slice(0, SUBMISSIONS_MAX),
       counts: {
-        ...{ ...store.counts, posts: submissions.length, freeBytes, freeBytesMin },
+        ...store.counts,
+        posts: submissions.length,
+        freeBytes,
+        freeBytesMin,
         hostsDigest: hosts.installedDigest(),
         ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
       },

@@ -118,8 +118,16 @@ async function readHeader(row: ItemRow, open: OpenRow): Promise<MessageHeader | 
     if (!(error instanceof SealedFileError)) throw error;
     const { atMs, sizeBytes } = row;
     return {
-      ...{ v: 1, from: '', to: '', cc: '', subject: '', atMs, sizeBytes },
-      ...{ files: 0, writer: '', messageId: '' },
+      v: 1,
+      from: '',
+      to: '',
+      cc: '',
+      subject: '',
+      atMs,
+      sizeBytes,
+      files: 0,
+      writer: '',
+      messageId: '',
     };
   }
 }

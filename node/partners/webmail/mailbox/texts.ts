@@ -33,7 +33,8 @@ function calendarDay(atMs: number, timeZone: string): Date {
 
 /** `14:05`, `yesterday`, `Monday`, `3 March`, `3 March 2025`. */
 export function formatRelativeDay(language: Language, atMs: number, nowMs: number, timeZone: string): string {
-  const [day, today] = [calendarDay(atMs, timeZone), calendarDay(nowMs, timeZone)];
+  const day = calendarDay(atMs, timeZone);
+  const today = calendarDay(nowMs, timeZone);
   const days = (today.getTime() - day.getTime()) / DAY_MS;
   if (days === 0)
     return getFormatter(language, { hour: '2-digit', minute: '2-digit', timeZone }).format(atMs);

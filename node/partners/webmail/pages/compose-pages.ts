@@ -74,14 +74,15 @@ ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { peo
 <p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
   const props: ComposeFormProps = {
     action: `./write?kind=${form.kind}&about=${form.about}`,
-    ...{
-      formToken: rest.formToken,
-      submission: rest.submission,
-      message: form.message,
-      ended: t('common.signedOutWhileWriting'),
-      signIn: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
-    },
-    ...{ storageKey: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
+    formToken: rest.formToken,
+    submission: rest.submission,
+    message: form.message,
+    ended: t('common.signedOutWhileWriting'),
+    signIn: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
+    storageKey: `${form.kind} ${form.about} ${draft.name}`,
+    session: rest.owner,
+    above,
+    below,
     draft: { url: './draft', savedText: t('compose.draftSaved'), conflictText: t('compose.draftConflict') },
   };
   return page(

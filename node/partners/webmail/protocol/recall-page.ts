@@ -23,8 +23,16 @@ const rowSchema = z.object({
   address: z.string(),
   part: z.enum(['files', 'pdf']).optional(),
   state: z.enum([
-    ...['unread', 'read', 'waiting', 'pending'],
-    ...['recalled', 'stopped', 'withdrawn', 'gone', 'emailed', 'notSent'],
+    'unread',
+    'read',
+    'waiting',
+    'pending',
+    'recalled',
+    'stopped',
+    'withdrawn',
+    'gone',
+    'emailed',
+    'notSent',
   ] as const),
   readAtMs: z.number().optional(),
   /** A recall came too late. */

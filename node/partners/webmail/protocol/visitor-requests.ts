@@ -67,8 +67,11 @@ export const OPEN_PASS = {
 export const ADMIT_MESSAGE = {
   name: 'contact.admit',
   params: z.object({
-    ...{ pass: passSchema, id: z.string().length(26) },
-    ...{ sizeBytes: z.number().int().nonnegative(), peer, language },
+    pass: passSchema,
+    id: z.string().length(26),
+    sizeBytes: z.number().int().nonnegative(),
+    peer,
+    language,
   }),
   result: z.union([
     z.object({ kind: z.literal('admitted'), permit: sealed }),
@@ -84,7 +87,9 @@ export const MANAGE_UPLOAD_LINK = {
   result: z.union([
     z.object({
       kind: z.enum(['active', 'expired', 'revoked']),
-      ...{ domain: z.string(), issuedTo: z.string(), expiresAtMs: z.number() },
+      domain: z.string(),
+      issuedTo: z.string(),
+      expiresAtMs: z.number(),
     }),
     outcome('unknown'),
   ]),

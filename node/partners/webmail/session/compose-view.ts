@@ -98,8 +98,17 @@ export function createComposeView(session: Session): ComposeView {
     async show(request, reply, status, state) {
       const { form, draft, original, error = null, notice = null, submission = newUploadId() } = state;
       const page = composePage(session.pageContext(request, null), {
-        ...{ form, draft, original, error, notice, submission, limits, contacts: await listContacts() },
-        ...{ formToken: deriveSecret('form'), owner: deriveSecret('owner'), sessionToken: session.formToken },
+        form,
+        draft,
+        original,
+        error,
+        notice,
+        submission,
+        limits,
+        contacts: await listContacts(),
+        formToken: deriveSecret('form'),
+        owner: deriveSecret('owner'),
+        sessionToken: session.formToken,
         leftOut: leftOut(form.kind, original),
       });
       return sendPage(reply, status, page);

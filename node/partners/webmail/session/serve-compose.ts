@@ -117,8 +117,12 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         if (!form || ![...form.to, ...form.cc].every(isAllowed) || form.to.length === 0) return 'noRecipient';
         sent = form;
         return {
-          ...{ from: author.address, fromName: author.name },
-          ...{ to: form.to, cc: form.cc, subject: form.subject, atMs: Date.now() },
+          from: author.address,
+          fromName: author.name,
+          to: form.to,
+          cc: form.cc,
+          subject: form.subject,
+          atMs: Date.now(),
           inReplyTo: kind === 'forward' ? '' : (original?.header.messageId ?? ''),
           references: original?.references ?? '',
           quoted: original?.quoted ?? '',
@@ -135,7 +139,10 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
       const error = composePages.problem(request, problem);
       return composePages.show(request, reply, status, {
-        ...{ form, draft, original, error },
+        form,
+        draft,
+        original,
+        error,
         ...(submission !== undefined && { submission }),
       });
     };

@@ -59,11 +59,15 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
     const count = matching?.length ?? rows.length;
     const pages = Math.max(1, Math.ceil(count / PAGE_SIZE));
     const page = Math.min(pages, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
-    const [from, to] = [(page - 1) * PAGE_SIZE, page * PAGE_SIZE];
+    const from = (page - 1) * PAGE_SIZE;
+    const to = page * PAGE_SIZE;
     const messages = matching?.slice(from, to) ?? (await mailbox.withHeaders(rows.slice(from, to)));
     const domain = domainForHost(session.start.shared, request.host) ?? messages[0]?.header.from;
     return messageListPage(session.pageContext(request, folder, domain), {
-      ...{ folder, page, pages, isEmpty: rows.length === 0 },
+      folder,
+      page,
+      pages,
+      isEmpty: rows.length === 0,
       messages,
       search: matching && { query: searchText, matchCount: count },
       waiting: folder === 'sent' ? await listUncollectedNames(session.parent) : [],

@@ -61,7 +61,14 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
       if (isReread && isShownAsUnread(row)) await parent.setNew({ name, is: false });
       const page = messagePage(pageContext, {
-        ...{ name, header, text, showsRemoteImages, newer, older, formToken, isPdfCopy: session.start.ofPdf },
+        name,
+        header,
+        text,
+        showsRemoteImages,
+        newer,
+        older,
+        formToken,
+        isPdfCopy: session.start.ofPdf,
         files: parsed && text ? messageFiles(parsed, text, pageContext.language) : [],
         embedded: parsed && text ? embeddedFiles(parsed, text) : new Set(),
         replyTo: parsed ? replyToAddresses(parsed) : [],
@@ -190,7 +197,10 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       // Loaded on demand, since it is the largest module and few sessions need it.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
       const pdf = makePdf({
-        ...{ octets: parsed.octets, entity: parsed.entity, language, password },
+        octets: parsed.octets,
+        entity: parsed.entity,
+        language,
+        password,
         template: toPdfTemplate(branding, language),
         algorithm: 'aes-256',
         recipient: session.start.address,

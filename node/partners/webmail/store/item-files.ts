@@ -41,7 +41,8 @@ export interface ItemFiles {
 }
 
 export async function openItemFiles(folder: string, freeBytesMin: number): Promise<ItemFiles> {
-  const [incomingFolder, itemsFolder] = [join(folder, 'incoming'), join(folder, 'items')];
+  const incomingFolder = join(folder, 'incoming');
+  const itemsFolder = join(folder, 'items');
   rmSync(incomingFolder, { recursive: true, force: true }); // These files were never acknowledged.
   for (const path of [incomingFolder, itemsFolder]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
   const itemsSync = await FolderSync.open(itemsFolder);

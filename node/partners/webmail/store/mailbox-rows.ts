@@ -153,7 +153,8 @@ export function mergeMailboxRows(local: MailboxRow, incoming: MailboxRow): Mailb
 }
 
 function mergeCredentials(local: MailboxRow, incoming: MailboxRow): MailboxRow {
-  const [passwordVersion, otherPasswordVersion] = [local.record.series, incoming.record.series];
+  const passwordVersion = local.record.series;
+  const otherPasswordVersion = incoming.record.series;
   if (passwordVersion !== otherPasswordVersion)
     return otherPasswordVersion > passwordVersion ? incoming : local;
   const chosen = pickLatest(local.chosen, incoming.chosen);

@@ -53,7 +53,8 @@ export function mergeOwnerRows(
   incoming: OwnerRow = NO_OWNER_ROW,
   removed = 0,
 ): OwnerRow {
-  const [localFactor, incomingFactor] = [local.second, incoming.second];
+  const localFactor = local.second;
+  const incomingFactor = incoming.second;
   const order =
     removalCount(incomingFactor) - removalCount(localFactor) ||
     (incomingFactor?.atMs ?? 0) - (localFactor?.atMs ?? 0);

@@ -74,7 +74,8 @@ export async function reconcileFiles(
       if (row && (row.goneAtMs !== undefined || row.version > file.version))
         store.files.remove(mailbox, file);
       else {
-        const [atMs, sizeBytes] = [Math.round(stats.mtimeMs), stats.size];
+        const atMs = Math.round(stats.mtimeMs);
+        const sizeBytes = stats.size;
         await store.mergeItem(mailbox, { ...file, atMs, sizeBytes, expiresAtMs: atMs + keepMs });
       }
     }

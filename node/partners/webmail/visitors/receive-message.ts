@@ -101,7 +101,10 @@ export function createMessageReceiver(
       },
     };
     const uploaded = await receiveUpload(request.raw, request.headers, {
-      ...{ file, limits, formToken, fieldsFirst: true },
+      file,
+      limits,
+      formToken,
+      fieldsFirst: true,
       buildHeader(fields) {
         const readField = (name: string, charsMax: number): string =>
           (fields.get(name) ?? '').slice(0, charsMax).toWellFormed().trim();
@@ -113,8 +116,15 @@ export function createMessageReceiver(
           fromName: readField('name', 100),
         };
         return {
-          ...{ from: opened.from, fromName: form.fromName, to: [opened.to], cc: [], subject: form.subject },
-          ...{ inReplyTo: '', references: '', quoted: '', atMs: Date.now() },
+          from: opened.from,
+          fromName: form.fromName,
+          to: [opened.to],
+          cc: [],
+          subject: form.subject,
+          inReplyTo: '',
+          references: '',
+          quoted: '',
+          atMs: Date.now(),
         };
       },
     });

@@ -140,8 +140,11 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
       const ticket = getCookie(request, ticketCookie);
       const startPath = `contact/${domain}`;
       return serveForm(request, reply, {
-        ...{ pass: ticket === null ? null : { ticket }, domain },
-        ...{ startPath, path: `${startPath}/write`, sentPath: `${startPath}/sent` },
+        pass: ticket === null ? null : { ticket },
+        domain,
+        startPath,
+        path: `${startPath}/write`,
+        sentPath: `${startPath}/sent`,
       });
     },
   });

@@ -100,8 +100,14 @@ export function writePage(context: PageContext, form: WriteForm, error: string |
     html`${optionalAlert(error)}${lead && html`<p>${lead}</p>`}
 <dl class="about"><dt>${t('contact.from')}</dt><dd>${pass.from}</dd><dt>${t('contact.to')}</dt><dd>${pass.name}</dd></dl>
 ${composeForm(context, form.limits, {
-  ...{ action: `${root}${form.path}`, formToken, storageKey: formToken, session: formToken, ...layout },
-  ...{ submission: form.submission, message: fields.get('message') ?? '', ended: t('contact.ended') },
+  action: `${root}${form.path}`,
+  formToken,
+  storageKey: formToken,
+  session: formToken,
+  ...layout,
+  submission: form.submission,
+  message: fields.get('message') ?? '',
+  ended: t('contact.ended'),
   ...(startPath !== null && { signIn: `${root}${startPath}` }),
 })}`,
   );

@@ -52,7 +52,8 @@ export function createVisitorSite(dependencies: FrontEndDependencies): VisitorSi
     ...dependencies,
     settings,
     async call(request, call, params) {
-      const [network, atMs] = [toNetworkKey(request.ip), Date.now()];
+      const network = toNetworkKey(request.ip);
+      const atMs = Date.now();
       if (rateWaitMs(calls.get(network), CALLS_PER_MINUTE_MAX, MINUTE_MS, atMs) > 0) return null;
       calls.add(network, { atMs, sizeBytes: 0 });
       const shared = await settings();

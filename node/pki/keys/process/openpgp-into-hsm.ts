@@ -47,7 +47,8 @@ const { aes128, aes256 } = enums.symmetric;
 const { ocb, gcm } = enums.aead;
 const { uncompressed, zlib, zip } = enums.compression;
 const { certifyKeys, signData, encryptCommunication, encryptStorage } = enums.keyFlags;
-const [SEIPD_V1, SEIPD_V2] = [0x01, 0x08]; // RFC 9580 §5.2.3.32
+const SEIPD_V1 = 0x01;
+const SEIPD_V2 = 0x08; // RFC 9580 §5.2.3.32
 const USER_ID_FIELDS = [
   subpacket(SUBPACKET.keyFlags, Buffer.of(certifyKeys | signData)),
   subpacket(SUBPACKET.preferredCiphers, Buffer.of(aes256, aes128)),

@@ -92,7 +92,12 @@ export async function runKeys(
     token &&
     ownToken &&
     new MasterKeyJob({
-      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, keyReplacer, log },
+      node,
+      nodeKey: rawPublicKey(nodeKey),
+      token: ownToken,
+      clusterKey,
+      keyReplacer,
+      log,
       ledger: { ...ledger, append: token.append },
       isLeader: (job) => token.isLeader(job),
       loadSecrets,

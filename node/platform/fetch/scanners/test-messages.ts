@@ -37,11 +37,20 @@ export function deeplyNestedMessage(): ScanRequest {
 
 function buildMessage(attachment: Buffer): ScanRequest {
   const lines = [
-    ...['Return-Path: <>', 'From: test@sealgate.invalid', 'Subject: Scanner test', 'MIME-Version: 1.0'],
-    ...['Content-Type: multipart/mixed; boundary=b', '', '--b', 'Content-Type: application/octet-stream'],
-    ...['Content-Disposition: attachment; filename=test.bin', 'Content-Transfer-Encoding: base64', ''],
+    'Return-Path: <>',
+    'From: test@sealgate.invalid',
+    'Subject: Scanner test',
+    'MIME-Version: 1.0',
+    'Content-Type: multipart/mixed; boundary=b',
+    '',
+    '--b',
+    'Content-Type: application/octet-stream',
+    'Content-Disposition: attachment; filename=test.bin',
+    'Content-Transfer-Encoding: base64',
+    '',
     ...(attachment.toString('base64').match(/.{1,76}/g) ?? []),
-    ...['--b--', ''],
+    '--b--',
+    '',
   ];
   const bytes = Buffer.from(lines.join('\r\n'));
   return { body: Readable.from([bytes]), sizeBytes: bytes.length };

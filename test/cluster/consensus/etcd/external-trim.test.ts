@@ -34,8 +34,14 @@ it('deletes the events that all gateways have, leaves other keys alone, and make
   const quorum = client();
   const trim = () =>
     trimLog({
-      ...{ quorum, clusterId: CLUSTER, keys: cluster!.keys, compact: false, timeoutMs: 10_000 },
-      ...{ gateways: ['gateway-1', 'gateway-2'], nowMs: Date.now(), retainedEvents: 2n },
+      quorum,
+      clusterId: CLUSTER,
+      keys: cluster!.keys,
+      compact: false,
+      timeoutMs: 10_000,
+      gateways: ['gateway-1', 'gateway-2'],
+      nowMs: Date.now(),
+      retainedEvents: 2n,
     });
   await eventually('a checkpoint of both lets the floor rise', async () => (await trim()).floor === 20n);
   const { values } = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });

@@ -143,7 +143,8 @@ describe('a member failure', () => {
 
   it('without a quorum, writes are definitely not applied once the leader is missed, and only local reads work', async () => {
     const leader = await etcd.leader();
-    const [second, third] = [(leader + 1) % 3, (leader + 2) % 3];
+    const second = (leader + 1) % 3;
+    const third = (leader + 2) % 3;
     const quorum = etcd.quorum({ first: third });
     await put(quorum, 'last');
     await etcd.kill(leader);

@@ -155,7 +155,9 @@ describe('authorisation', () => {
         ...['events', 'blob', 'checkpoint', 'vault', 'spool', 'lock', 'token'].map(
           (f) => `/p/${f}/ /p/${f}0`,
         ),
-        ...['/p/ack/gw', '/p/node/gw', '/p/alive/gw'],
+        '/p/ack/gw',
+        '/p/node/gw',
+        '/p/alive/gw',
       ],
     );
   });

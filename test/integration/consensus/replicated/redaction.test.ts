@@ -41,7 +41,8 @@ describe('a redaction in a cluster', () => {
 
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    gatewayA = await cluster.join();
+    gatewayB = await cluster.join();
     await gatewayA.log.append([eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM)], ANY);
     await gatewayA.log.vault.put(`data-key/${ANNA}`, Buffer.alloc(60));
     await caughtUp(gatewayB);
@@ -64,14 +65,14 @@ describe('a redaction in a cluster', () => {
     eventually('the quorum is trimmed', async () => {
       const lastRedaction = gatewayA.log.lastRedaction();
       const { floor } = await trimLog({
-        ...{
-          quorum: cluster.client(),
-          clusterId: CLUSTER,
-          keys: cluster.keys,
-          compact: false,
-          lastRedaction,
-        },
-        ...{ gateways: gateways.map(({ signer }) => signer.node), nowMs: Date.now(), timeoutMs: 1000 },
+        quorum: cluster.client(),
+        clusterId: CLUSTER,
+        keys: cluster.keys,
+        compact: false,
+        lastRedaction,
+        gateways: gateways.map(({ signer }) => signer.node),
+        nowMs: Date.now(),
+        timeoutMs: 1000,
       });
       return floor === lastRedaction;
     });

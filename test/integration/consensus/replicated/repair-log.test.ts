@@ -49,8 +49,14 @@ describe('a damaged log in a cluster', () => {
   const trim = (): Promise<void> =>
     eventually('the quorum is trimmed up to the checkpoint at 50', async () => {
       const { floor } = await trimLog({
-        ...{ quorum: cluster.quorum.client(), clusterId: CLUSTER, keys: cluster.keys, compact: false },
-        ...{ gateways: [first.signer.node], nowMs: Date.now(), retainedEvents: 10n, timeoutMs: 1000 },
+        quorum: cluster.quorum.client(),
+        clusterId: CLUSTER,
+        keys: cluster.keys,
+        compact: false,
+        gateways: [first.signer.node],
+        nowMs: Date.now(),
+        retainedEvents: 10n,
+        timeoutMs: 1000,
       });
       return floor === 50n;
     });

@@ -16,8 +16,12 @@ export class EtcdTestCa {
     this.#name = name;
     this.certificate = join(folder, `${name}.crt`);
     this.#request(name, [
-      ...['-subj', `/CN=${name}`],
-      ...['-addext', 'basicConstraints=critical,CA:TRUE', '-addext', 'keyUsage=critical,keyCertSign,cRLSign'],
+      '-subj',
+      `/CN=${name}`,
+      '-addext',
+      'basicConstraints=critical,CA:TRUE',
+      '-addext',
+      'keyUsage=critical,keyCertSign,cRLSign',
     ]);
   }
 
@@ -39,8 +43,16 @@ export class EtcdTestCa {
   #issue(name: string, subject: string, usage: string, names?: string): { certificate: string; key: string } {
     const file = `${this.#name}-${name}`;
     this.#request(file, [
-      ...['-CA', `${this.#name}.crt`, '-CAkey', `${this.#name}.key`, '-subj', subject],
-      ...['-addext', 'basicConstraints=critical,CA:FALSE', '-addext', `extendedKeyUsage=${usage}`],
+      '-CA',
+      `${this.#name}.crt`,
+      '-CAkey',
+      `${this.#name}.key`,
+      '-subj',
+      subject,
+      '-addext',
+      'basicConstraints=critical,CA:FALSE',
+      '-addext',
+      `extendedKeyUsage=${usage}`,
       ...(names ? ['-addext', `subjectAltName=${names}`] : []),
     ]);
     return { certificate: join(this.#folder, `${file}.crt`), key: join(this.#folder, `${file}.key`) };

@@ -71,7 +71,11 @@ export class ScratchCluster {
     options: Partial<ReplicatedLogOptions> = {},
   ): Promise<ReplicatedEventLog> {
     return ReplicatedEventLog.open({
-      ...{ folder, signer, clusterId: CLUSTER, keys: this.keys, mode: 'voter' },
+      folder,
+      signer,
+      clusterId: CLUSTER,
+      keys: this.keys,
+      mode: 'voter',
       quorum: this.client(),
       peers: this.peersOf(folder),
       timing: SHORT_TIMING,

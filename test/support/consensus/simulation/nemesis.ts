@@ -130,8 +130,19 @@ export class Nemesis {
   #forge(): void {
     const { position, hash: prev } = this.#head();
     const event = {
-      ...{ id: 'forged', stream: 'forged', kind: 'X', schema: 1, atMs: 1, actor: 'a', reason: '' },
-      ...{ payload: Buffer.from('{}'), position: position + 1n, version: 1, generation: 1, node: 'g1', prev },
+      id: 'forged',
+      stream: 'forged',
+      kind: 'X',
+      schema: 1,
+      atMs: 1,
+      actor: 'a',
+      reason: '',
+      payload: Buffer.from('{}'),
+      position: position + 1n,
+      version: 1,
+      generation: 1,
+      node: 'g1',
+      prev,
     };
     const canonical = encodeCanonical(event);
     const hash = sha256Digest(canonical);

@@ -68,7 +68,11 @@ class Simulation {
     await initialiseLog(this.#quorum.client(), { clusterId: CLUSTER, generation: 1 }, EMPTY_HEAD);
     const faults = this.#faults();
     const context = {
-      ...{ clock: this.#clock, chance, quorum: this.#quorum, faults, control: this.#control },
+      clock: this.#clock,
+      chance,
+      quorum: this.#quorum,
+      faults,
+      control: this.#control,
       peersOf: (own: SimGateway) => ({ segments: (from: bigint) => this.#segments(own, from) }),
     };
     const count = 2 + chance.below(2);
@@ -78,7 +82,10 @@ class Simulation {
       this.#renewDeath(gateway);
     }
     const nemesis = new Nemesis({
-      ...{ clock: this.#clock, chance, quorum: this.#quorum, gateways: this.#gateways },
+      clock: this.#clock,
+      chance,
+      quorum: this.#quorum,
+      gateways: this.#gateways,
       restart: (gateway) => this.#restart(gateway),
       isRogueCertain: this.#control === 'signatures' || this.#control === 'chain',
     });
@@ -155,7 +162,8 @@ class Simulation {
   }
 
   async #appendOnTwo(call: AppendCall): Promise<Outcome> {
-    const [gatewayA, gatewayB] = [this.#chance.oneOf(this.#gateways), this.#chance.oneOf(this.#gateways)];
+    const gatewayA = this.#chance.oneOf(this.#gateways);
+    const gatewayB = this.#chance.oneOf(this.#gateways);
     const outcomes = await Promise.all([this.#append(gatewayA, call), this.#append(gatewayB, call)]);
     const recorded = outcomes.filter((outcome) => outcome.kind === 'recorded');
     if (recorded.length === 2 && recorded[0]!.appended.first !== recorded[1]!.appended.first) {

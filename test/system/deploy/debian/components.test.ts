@@ -21,7 +21,8 @@ const SOURCE = { commit: 'c'.repeat(40), dirty: false, seconds: 0, version: '1.0
 /** Depends on `a`, which has its own `b`. `zod` is in dist/, `react` is in the admin UI, and `tool` is only in the lockfile. */
 function example(b: { license?: string } = { license: 'ISC' }) {
   const root = mkdtempSync(join(folder, 'example-'));
-  const [sources, program] = [join(root, 'sources'), join(root, 'program')];
+  const sources = join(root, 'sources');
+  const program = join(root, 'program');
   const mit = { version: '1.0.0', license: 'MIT', integrity: 'sha512-AAEC' };
   const shipped = {
     'node_modules/@x/a': { ...mit, dependencies: { b: '2' }, optionalDependencies: { elsewhere: '1' } },
@@ -97,7 +98,8 @@ describe('the components of a package', () => {
   });
 
   it('fail the build on an unknown binary or package', () => {
-    const [first, second] = [example(), example()];
+    const first = example();
+    const second = example();
     writeTreeFile(first.program, 'node_modules/@x/a/lib/fast.wasm', '');
     assert.throws(first.found, /fast\.wasm/);
     writeTreeFile(second.program, 'node_modules/stranger/package.json', '{}');

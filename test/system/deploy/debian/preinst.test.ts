@@ -32,7 +32,9 @@ describe('an older package', () => {
     execFileSync('dpkg-deb', ['-Znone', '--root-owner-group', '-b', tree, `${tree}.deb`]);
     return `${tree}.deb`;
   }
-  const [other, same, newest] = [pack('1', 'a'), pack('2', 'b'), pack('3', 'b')];
+  const other = pack('1', 'a');
+  const same = pack('2', 'b');
+  const newest = pack('3', 'b');
 
   /** A machine with the newest package and these files. Its dpkg returns whether it succeeded. */
   function machine(files: Record<string, string>) {

@@ -104,7 +104,11 @@ const HEADER = {
 };
 const NONE = new Uint8Array(0);
 const keyValue = (fields: object) => ({
-  ...{ key: 'k', value: NONE, createRevision: 0n, modRevision: 0n, lease: 0n },
+  key: 'k',
+  value: NONE,
+  createRevision: 0n,
+  modRevision: 0n,
+  lease: 0n,
   ...fields,
 });
 

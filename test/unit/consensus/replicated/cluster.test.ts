@@ -63,7 +63,8 @@ describe('gateways on one quorum', () => {
   });
 
   it('do not reject a version that another gateway has just reported', async () => {
-    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    const gatewayA = await cluster.join();
+    const gatewayB = await cluster.join();
     for (let version = 0; version < 30; version++) {
       const { log } = version % 2 === 0 ? gatewayA : gatewayB;
       await log.append([draft('turns')], { expect: { stream: 'turns', version } });
@@ -71,7 +72,8 @@ describe('gateways on one quorum', () => {
   });
 
   it('record the same IDs once when they are appended on two gateways', async () => {
-    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    const gatewayA = await cluster.join();
+    const gatewayB = await cluster.join();
     const batch = [draft('a'), draft('b')];
     const [first, second] = await Promise.all([
       gatewayA.log.append(batch, { expect: 'any' }),
@@ -88,7 +90,8 @@ describe('gateways on one quorum', () => {
     const single = await openLog(`${folder}-single`, { signer: gateway.signer, keys: cluster.keys });
     await single.append([draft('old/1'), draft('old/1')], { expect: 'any' });
     await single.vault.put('data-key/old', Buffer.from('wrapped'));
-    const [head, old] = [await single.head(), await all(single.read(1n))];
+    const head = await single.head();
+    const old = await all(single.read(1n));
     await single.close();
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 1 }, head);
@@ -124,7 +127,8 @@ describe('gateways on one quorum', () => {
   });
 
   it('catch up after a partition', async () => {
-    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    const gatewayA = await cluster.join();
+    const gatewayB = await cluster.join();
     await gatewayB.log.close();
     for (let i = 0; i < 250; i += 5) {
       await gatewayA.log.append(
@@ -171,7 +175,8 @@ describe('gateways on one quorum', () => {
   });
 
   it('continue with the longest log in a new generation', async () => {
-    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    const gatewayA = await cluster.join();
+    const gatewayB = await cluster.join();
     await gatewayA.log.append([draft('a'), draft('b')], { expect: 'any' });
     await haveAll(gatewayB, 2n);
     const head = await gatewayB.log.head('local');
@@ -246,7 +251,8 @@ describe('gateways on one quorum', () => {
         changesKeys: ({ stream }: Pick<StoredEvent, 'stream'>) => stream === 'cluster',
       };
     };
-    const [gatewayA, gatewayB] = [await cluster.join(ownView()), await cluster.join(ownView())];
+    const gatewayA = await cluster.join(ownView());
+    const gatewayB = await cluster.join(ownView());
     const removal = draft('cluster', { kind: 'Removed', payload: Buffer.from('gateway-1') });
     const [before, itself, behind] = await Promise.allSettled(
       [draft('a'), removal, draft('b')].map((event) => gatewayA.log.append([event], { expect: 'any' })),

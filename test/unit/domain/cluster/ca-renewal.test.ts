@@ -41,7 +41,12 @@ const admitted = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
 const removed = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
 const formed: ClusterEvent = {
-  ...{ type: 'ClusterFormed', clusterId: 'c', generation: 1, founder: a.node, authorities: old, at: 1 },
+  type: 'ClusterFormed',
+  clusterId: 'c',
+  generation: 1,
+  founder: a.node,
+  authorities: old,
+  at: 1,
 };
 const announced: ClusterEvent = { type: 'NodeAuthoritiesAnnounced', authorities: next, at: 1 };
 const taken = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
@@ -170,7 +175,8 @@ describe('the CAs of a cluster', () => {
     const begun = { ...authoritiesOf(7), gateway: old.gateway };
     const generation = { generation: 2, from: '9', dead: [], authorities: begun, at: 1 };
     const { authorities, renewal } = state(...issuing, taken(a, 'issue'), {
-      ...{ type: 'GenerationStarted', ...generation },
+      type: 'GenerationStarted',
+      ...generation,
     });
     assert.deepEqual(authorities, { ...begun, gateway: next.gateway });
     assert.deepEqual(renewal, { step: 'issue', other: { gateway: old.gateway }, taken: [] });

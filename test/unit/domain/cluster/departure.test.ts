@@ -16,7 +16,12 @@ const nodeOf = (name: string): string => `${name}-00000001`;
 function admitted(name: string, role: GatewayRole): ClusterEvent {
   const etcd = { etcdClient: `https://${name}:2379`, etcdPeer: `https://${name}:2380` };
   const facts: MemberDetails = {
-    ...{ node: nodeOf(name), name, publicKey: name, nodeKey: name, site: '', peerAddress: `${name}:2528` },
+    node: nodeOf(name),
+    name,
+    publicKey: name,
+    nodeKey: name,
+    site: '',
+    peerAddress: `${name}:2528`,
     ...etcd,
   };
   return role === 'witness'
@@ -24,7 +29,12 @@ function admitted(name: string, role: GatewayRole): ClusterEvent {
     : { type: 'GatewayAdmitted', ...facts, role, at: 1 };
 }
 const formed: ClusterEvent = {
-  ...{ type: 'ClusterFormed', clusterId: 'id', generation: 1, founder: nodeOf('a'), authorities, at: 1 },
+  type: 'ClusterFormed',
+  clusterId: 'id',
+  generation: 1,
+  founder: nodeOf('a'),
+  authorities,
+  at: 1,
 };
 const three = [formed, admitted('a', 'voter'), admitted('b', 'voter'), admitted('c', 'voter')];
 const four = [...three, admitted('d', 'gateway')];
@@ -127,7 +137,12 @@ describe('a departing gateway', () => {
 
   it('is needed again when a new generation starts', () => {
     const started: ClusterEvent = {
-      ...{ type: 'GenerationStarted', generation: 2, from: '9', dead: [nodeOf('a')], authorities, at: 4 },
+      type: 'GenerationStarted',
+      generation: 2,
+      from: '9',
+      dead: [nodeOf('a')],
+      authorities,
+      at: 4,
     };
     assert.equal(departureAfter(...four, begun('c'), started), null);
   });

@@ -7,7 +7,11 @@ import { specification } from '../specification.ts';
 
 const { given } = specification(replacementDecider);
 const lost: Replacement = {
-  ...{ node: 'gw-3-00000001', name: 'gw-3', role: 'voter', voters: 3, at: 1 },
+  node: 'gw-3-00000001',
+  name: 'gw-3',
+  role: 'voter',
+  voters: 3,
+  at: 1,
   known: ['gw-1-00000001', 'gw-2-00000001', 'gw-3-00000001'],
   withoutDrain: false,
 };

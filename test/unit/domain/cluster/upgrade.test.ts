@@ -6,10 +6,8 @@ import { specification } from '../specification.ts';
 
 const { given } = specification(upgradeDecider);
 const at = 1;
-const [a, b] = [
-  { node: 'a-1', name: 'a' },
-  { node: 'b-1', name: 'b' },
-] as const;
+const a = { node: 'a-1', name: 'a' };
+const b = { node: 'b-1', name: 'b' };
 const request = { version: '2.0', gateways: [a, b], patienceMs: 60_000, withoutDrain: false, at };
 const method = { drain: 'hand-over', byHand: false, from: '1.0' } as const;
 const begin = { type: 'BeginUpgrade', ...request } as const;

@@ -21,7 +21,9 @@ import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import { compileRules, conditionWarnings, mail, partner, refusal, ruleWarnings } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
-const [NOTHING, HOLD, BOUNCE] = [{ do: 'nothing' }, { do: 'hold' }, { do: 'backToSender' }];
+const NOTHING = { do: 'nothing' };
+const HOLD = { do: 'hold' };
+const BOUNCE = { do: 'backToSender' };
 const rule = (name: string, when: object, action: object, more = {}) => ({
   name,
   when,
@@ -65,11 +67,9 @@ function searchAndPlan(
 const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
   describePlan(searchAndPlan(compileRules(rules), () => finding, past)).result;
 
-const [ENCRYPTED, UNCHANGED, QUARANTINED] = [
-  'encrypted by smime',
-  'passed on as it is',
-  'held: content-unreadable',
-];
+const ENCRYPTED = 'encrypted by smime';
+const UNCHANGED = 'passed on as it is';
+const QUARANTINED = 'held: content-unreadable';
 
 describe('a condition on content', () => {
   it('sums the counts up to its threshold', () => {

@@ -48,7 +48,8 @@ describe('a disabled rule', () => {
   });
 
   it('forms no loop, accepts no recipient and sends no copy', () => {
-    const [a, b] = ['a@example.org', 'b@example.org'];
+    const a = 'a@example.org';
+    const b = 'b@example.org';
     assert.ok('problems' in parseRuleSet(setOf(redirect(a, b), redirect(b, a))));
     const ruleSet = setOf(redirect(a, b), redirect(b, a, true));
     assert.ok('book' in parseRuleSet(ruleSet));

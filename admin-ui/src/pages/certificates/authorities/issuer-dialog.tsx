@@ -92,7 +92,8 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
   const ordersPerMonth = values.ordersPerMonth === '' ? null : Number(values.ordersPerMonth);
   const policy = { orderFor, whilePending, autoRevoke, ordersPerMonth };
   const buildInput = async () => ({
-    ...{ ...connection, user },
+    ...connection,
+    user,
     ...Object.fromEntries(settings.map((setting) => [setting, values[setting].trim() || undefined])),
     contact: (isAcme && values.contact.trim()) || null,
     ...(protocol === 'est' && identity && { identity: await fileAsText(identity) }),

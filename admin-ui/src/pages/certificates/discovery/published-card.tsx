@@ -52,7 +52,7 @@ export function PublishedCard({ state }: { state: DiscoveryState }) {
           ),
         ]}
         rowKey={(row) => row.domain}
-        rowActions={(row) => <DomainActions {...row} {...{ hasKeyServer, check }} />}
+        rowActions={(row) => <DomainActions {...row} hasKeyServer={hasKeyServer} check={check} />}
       />
       {(check.isSuccess || check.isError) && (
         <Stack gap={4} p="md">

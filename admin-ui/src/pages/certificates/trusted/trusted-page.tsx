@@ -67,7 +67,13 @@ export function TrustedPage() {
                 const canDecide = mayChange && state !== 'revoked' && state !== 'expired';
                 return (
                   canDecide && (
-                    <TrustButton key={trust} {...{ id, name, trust }} procedure={api.certificates.setTrust} />
+                    <TrustButton
+                      key={trust}
+                      id={id}
+                      name={name}
+                      trust={trust}
+                      procedure={api.certificates.setTrust}
+                    />
                   )
                 );
               }}

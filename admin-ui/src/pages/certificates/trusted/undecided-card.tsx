@@ -30,7 +30,9 @@ export function UndecidedCard() {
   const procedure = api.authorities.decide;
   const renderButtons = ({ id, name }: UndecidedAuthority) =>
     canDecide &&
-    DECISIONS.map((trust) => <TrustButton key={trust} {...{ id, name, trust, procedure }} isPending />);
+    DECISIONS.map((trust) => (
+      <TrustButton key={trust} id={id} name={name} trust={trust} procedure={procedure} isPending />
+    ));
   return (
     <Surface title={t('undecided.title')} flush>
       <Hint px="md" pb="sm">
@@ -55,7 +57,13 @@ export function UndecidedCard() {
           canDecide &&
           ((items, onDone) =>
             DECISIONS.map((trust) => (
-              <BulkTrustButton key={trust} {...{ items, trust, procedure, onDone }} />
+              <BulkTrustButton
+                key={trust}
+                items={items}
+                trust={trust}
+                procedure={procedure}
+                onDone={onDone}
+              />
             )))
         }
       />

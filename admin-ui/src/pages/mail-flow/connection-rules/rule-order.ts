@@ -22,7 +22,8 @@ function toPrefixBits(range: string): string | null {
 }
 
 function contains(wider: string | number, item: string | number): boolean {
-  const [outer, inner] = [toPrefixBits(String(wider)), toPrefixBits(String(item))];
+  const outer = toPrefixBits(String(wider));
+  const inner = toPrefixBits(String(item));
   return outer && inner ? inner.startsWith(outer) : wider === item;
 }
 

@@ -73,15 +73,13 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
   const { rules, version } = state;
   const listeners = state.listeners.map(({ name }) => name);
   const list: RecordList<ConnectionRule> = {
-    ...{
-      topic: 'connectionRules.form',
-      rows: rules,
-      fields: FIELDS,
-      blank: {},
-      canEdit,
-      isOrdered: true,
-      findPosition: findInsertPosition,
-    },
+    topic: 'connectionRules.form',
+    rows: rules,
+    fields: FIELDS,
+    blank: {},
+    canEdit,
+    isOrdered: true,
+    findPosition: findInsertPosition,
     getLabel: ({ name }) => name,
     problems(rule, others, _texts, previous) {
       const duplicate = !previous && others.find((other) => shadows(other, rule) && shadows(rule, other));

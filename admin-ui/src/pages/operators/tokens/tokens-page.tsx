@@ -72,7 +72,9 @@ export function TokensPage() {
         {(rows) => (
           <DataTable
             name={t('tokens.title')}
-            {...{ rows, columns, empty }}
+            rows={rows}
+            columns={columns}
+            empty={empty}
             rowKey={(row) => row.id}
             rowButtons={(row) => [
               {

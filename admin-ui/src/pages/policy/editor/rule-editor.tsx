@@ -105,23 +105,24 @@ const ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: Kind }> 
 
 /** The heading under which each action is offered. The order is that of the list. */
 const HEADINGS: Readonly<Record<Action['do'], string>> = {
-  ...{
-    encrypt: 'protection',
-    sign: 'protection',
-    decrypt: 'protection',
-    verify: 'protection',
-    scan: 'protection',
-  },
-  ...{
-    nothing: 'delivery',
-    hold: 'delivery',
-    backToSender: 'delivery',
-    delete: 'delivery',
-    forward: 'delivery',
-    route: 'delivery',
-  },
-  ...{ linkFiles: 'message', addHeader: 'message', deleteHeader: 'message' },
-  ...{ attachKeys: 'keys', makeKeys: 'keys', acknowledge: 'notifications', alert: 'notifications' },
+  encrypt: 'protection',
+  sign: 'protection',
+  decrypt: 'protection',
+  verify: 'protection',
+  scan: 'protection',
+  nothing: 'delivery',
+  hold: 'delivery',
+  backToSender: 'delivery',
+  delete: 'delivery',
+  forward: 'delivery',
+  route: 'delivery',
+  linkFiles: 'message',
+  addHeader: 'message',
+  deleteHeader: 'message',
+  attachKeys: 'keys',
+  makeKeys: 'keys',
+  acknowledge: 'notifications',
+  alert: 'notifications',
 };
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
 

@@ -68,7 +68,9 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
           ? { kind, path }
           : { kind, url, region, accessKeyId, trust: trust.trim(), ...(secretKey && { secretKey }) },
       everyHours: everyHours as (typeof INTERVALS_HOURS)[number],
-      ...{ atHourUtc, keepDays, reason },
+      atHourUtc,
+      keepDays,
+      reason,
     });
   };
   return (

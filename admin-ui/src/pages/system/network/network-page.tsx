@@ -225,7 +225,8 @@ function NetworkDialog(props: DialogProps) {
       form={{ reset: form.reset, showError }}
       blocked={Object.keys(change).length === 0}
       onConfirm={(reason) => api.network.try.mutate({ change, seconds: form.values.seconds, reason })}
-      {...{ onClose, onDone }}
+      onClose={onClose}
+      onDone={onDone}
     >
       {link ? (
         <>

@@ -32,7 +32,9 @@ export function CloudFields({ form, cloud, isNew }: CloudFieldsProps) {
   const secretHelp = t(isNew ? 'directories.passwordHelp' : 'directories.cloud.secretKept');
   const fileField = {
     placeholder: t(isFromFile ? 'directories.cloud.fileChosen' : 'timeStamps.choose'),
-    ...{ value: file, onChange: selectFile, clearable: true },
+    value: file,
+    onChange: selectFile,
+    clearable: true,
     clearButtonProps: { 'aria-label': t('directories.cloud.clearFile') },
   };
   return (

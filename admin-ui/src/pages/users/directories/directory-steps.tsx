@@ -59,9 +59,9 @@ export function SourceStep({ form, isNew }: StepProps) {
         </>
       )}
       {cloud ? (
-        <CloudFields key={cloud.provider} {...{ form, cloud, isNew }} />
+        <CloudFields key={cloud.provider} form={form} cloud={cloud} isNew={isNew} />
       ) : (
-        <ServerStep {...{ form, isNew }} />
+        <ServerStep form={form} isNew={isNew} />
       )}
     </>
   );
@@ -262,7 +262,8 @@ export function LookupStep({ form }: StepProps) {
             <NumberField
               key={name}
               label={t(`directories.lookup.${name}`)}
-              {...{ min, max }}
+              min={min}
+              max={max}
               {...form.field(`lookup.${name}`)}
             />
           ))}
@@ -317,7 +318,8 @@ export function SyncStep({ form }: StepProps) {
         <NumberField
           key={name}
           label={t(`directories.reading.${name}`)}
-          {...{ min, max }}
+          min={min}
+          max={max}
           {...form.field(name)}
         />
       ))}

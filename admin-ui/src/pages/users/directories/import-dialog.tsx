@@ -37,8 +37,14 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
   const canKeepList = can('directory.remove'); // The lists belong to the whole gateway.
   const [file, setFile] = useState<File | null>(null);
   const [options, setOptions] = useState<ImportOptions>({
-    ...{ seats, forRules: canKeepList, list: '', isPartial: seats },
-    ...{ encoding: null, sheet: null, mapping: {}, columns: directoryData?.columns ?? [] },
+    seats,
+    forRules: canKeepList,
+    list: '',
+    isPartial: seats,
+    encoding: null,
+    sheet: null,
+    mapping: {},
+    columns: directoryData?.columns ?? [],
   });
   const form = useForm({ confirmed: false, keys: 'later' as KeyChoice, reason: '' });
   const { confirmed, keys } = form.values;
@@ -71,7 +77,9 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
       onClose={onClose}
       onSubmit={importFile}
       invalidates={[trpc.directory, ...USER_QUERIES, ...AUDIT_QUERIES]}
-      renderResult={(result, close) => <ImportResult {...{ result, keys, reason }} onClose={close} />}
+      renderResult={(result, close) => (
+        <ImportResult result={result} keys={keys} reason={reason} onClose={close} />
+      )}
     >
       {directoryData ? (
         <SkippedReferrals hosts={directoryData.notAsked} />

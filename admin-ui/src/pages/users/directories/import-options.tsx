@@ -82,12 +82,31 @@ export function FileOptions({ preview, options, onChange }: OptionsProps & { pre
 type Column = FileImport['columns'][number];
 
 const ROLES = [
-  ...['ignore', 'address', 'aliases', 'sign-in-name', 'name', 'first-name', 'last-name', 'account'],
-  ...['enabled', 'disabled', 'groups', 'group', 'members'],
+  'ignore',
+  'address',
+  'aliases',
+  'sign-in-name',
+  'name',
+  'first-name',
+  'last-name',
+  'account',
+  'enabled',
+  'disabled',
+  'groups',
+  'group',
+  'members',
 ];
 const ATTRIBUTES = [
-  ...['department', 'title', 'employeeType', 'company', 'division'],
-  ...['office', 'city', 'location', 'country', 'costCenter'],
+  'department',
+  'title',
+  'employeeType',
+  'company',
+  'division',
+  'office',
+  'city',
+  'location',
+  'country',
+  'costCenter',
 ];
 const COLUMNS_SHOWN_MAX = 12;
 

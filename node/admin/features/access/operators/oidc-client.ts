@@ -100,7 +100,9 @@ export async function createAuthorizationRequest(
   reauthenticate: boolean,
 ): Promise<{ url: string; checks: OidcChecks }> {
   const oidc = await import('openid-client');
-  const [state, nonce, verifier] = [oidc.randomState(), oidc.randomNonce(), oidc.randomPKCECodeVerifier()];
+  const state = oidc.randomState();
+  const nonce = oidc.randomNonce();
+  const verifier = oidc.randomPKCECodeVerifier();
   const offlineParams = checkAccounts ? offlineAccessParams(configuration.serverMetadata()) : null;
   const reauthParams = reauthenticate ? reauthenticationParams(configuration.serverMetadata()) : null;
   const prompt = [...(reauthParams?.prompts ?? []), ...(offlineParams?.prompts ?? [])].join(' ');

@@ -45,7 +45,8 @@ export function createProviderChecksJob(
 
   function findDueGrant(operator: string) {
     const { signIn, apiTokens } = deps.models;
-    const [grant, nowMs] = [signIn.getGrant(operator), deps.nowMs()];
+    const grant = signIn.getGrant(operator);
+    const nowMs = deps.nowMs();
     const { confirmedAt } = signIn.getProviderAccount(operator);
     const dueMs =
       nextCheckMs.get(operator) ?? (confirmedAt < startedMs ? 0 : confirmedAt + CHECK_INTERVAL_MS);
@@ -121,7 +122,8 @@ export function createProviderChecksJob(
         // A refresh token may work only once, so it must be the newest, and its successor must be recordable.
         if (signal.aborted || !(await isWritable(deps)) || !(await isLeader())) return;
         await waitForCluster(deps);
-        const [grant, { provider }] = [findDueGrant(operator), deps.models.signIn.settings];
+        const grant = findDueGrant(operator);
+        const { provider } = deps.models.signIn.settings;
         if (grant === null || provider === null || deps.outbox.hasGrantEvent(operator)) continue;
         const outcome = await check(operator, provider, grant);
         nextCheckMs.set(operator, deps.nowMs() + (outcome.kind === 'failed' ? RETRY_MS : CHECK_INTERVAL_MS));

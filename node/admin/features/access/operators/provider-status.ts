@@ -39,7 +39,8 @@ export const providerAlerts =
     [...operators.all()].flatMap(({ operatorId: name, status }): Alert[] => {
       if (status !== 'enabled') return [];
       const tokens = apiTokens.listActiveTokens(name, nowMs);
-      const [check, deadline] = [getProviderCheck(signIn, name), signIn.getTokenDeadline(name)];
+      const check = getProviderCheck(signIn, name);
+      const deadline = signIn.getTokenDeadline(name);
       const { failure } = signIn.getProviderAccount(name);
       const hasAccess = tokens.length > 0 || signIn.hasRunningSession(name, nowMs);
       const alerts: Alert[] = [];

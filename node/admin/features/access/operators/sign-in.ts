@@ -110,7 +110,8 @@ export class SignIn {
   ): Promise<string> {
     const { deps } = this;
     const token = newToken();
-    const [operator, at] = [account.id, deps.nowMs()];
+    const operator = account.id;
+    const at = deps.nowMs();
     const { generation } = deps.models.signIn.getCredentials(operator);
     const sessionFields = { operator, method, address, stamp: accountDigest(deps, account), generation };
     const event = {
@@ -133,7 +134,8 @@ export class SignIn {
     method: OperatorSignInMethod,
     setToken: ((token: string) => void) | null,
   ): Promise<void> {
-    const [token, by] = [newToken(), selfActor(operator, this.deps.nowMs())];
+    const token = newToken();
+    const by = selfActor(operator, this.deps.nowMs());
     const event = {
       type: 'OperatorConfirmed',
       method,
@@ -172,7 +174,8 @@ export class SignIn {
     if (findSessionByToken(deps, token) === null) await waitForCluster(deps); // Another gateway may have just issued it.
     const { id, isReplaced } = findSessionByToken(deps, token) ?? { id: '', isReplaced: false };
     const account = await this.operators.findAccount(findSession(deps, id)?.operator ?? '');
-    const [session, at] = [findSession(deps, id), deps.nowMs()];
+    const session = findSession(deps, id);
+    const at = deps.nowMs();
     if (!session || !account || !isSessionActive(session, at) || !matchesAccount(deps, id, session, account))
       return null;
     if (active && at - session.usedAt >= ACTIVITY_RECORD_INTERVAL_MS) {

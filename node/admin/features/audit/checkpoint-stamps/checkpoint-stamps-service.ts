@@ -23,7 +23,8 @@ export function createCheckpointStampsService(deps: ServiceDeps) {
       const { everyMinutes, stamps, hasUnstamped } = checkpointStamps;
       const { last, failure } = stamps;
       return {
-        ...{ everyMinutes, hasUnstamped },
+        everyMinutes,
+        hasUnstamped,
         last: last && { position: last.position, authority: last.authority, atMs: last.at },
         failure: failure && everyMinutes !== null ? { why: failure.why, sinceMs: failure.at } : null,
       };

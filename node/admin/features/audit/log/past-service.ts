@@ -79,7 +79,8 @@ function toDifference({ from, to, differences, streams }: Changes): Difference {
     events: streams.reduce((sum, { events }) => sum + events.length, 0),
     total: differences.length,
     rows: sections.flatMap(([section, sectionDifferences]) => {
-      const [earlier, later] = [indexRows(from, section), indexRows(to, section)];
+      const earlier = indexRows(from, section);
+      const later = indexRows(to, section);
       // Thousands of renewals must not displace one manual change.
       const ranked =
         sectionDifferences.length > ROWS_MAX
@@ -178,7 +179,8 @@ export function createPastService(
       ),
     difference: (first, second) =>
       withRefusals(async () => {
-        const [from, to] = [await resolveMoment(first), await resolveMoment(second)];
+        const from = await resolveMoment(first);
+        const to = await resolveMoment(second);
         const compare = foldTask(deps, async (fold, discardCertificateFile) => {
           const value = toDifference(await changesBetween(fold, from, to));
           discardCertificateFile();

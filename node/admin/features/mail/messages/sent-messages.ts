@@ -25,7 +25,11 @@ export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'sea
     byId,
     async byTopic({ topic, recipient, atMs }) {
       const { rows } = await traces.search({
-        ...{ search: topic, to: recipient, state: null, before: null, limit: CANDIDATES_MAX },
+        search: topic,
+        to: recipient,
+        state: null,
+        before: null,
+        limit: CANDIDATES_MAX,
         sinceMs: atMs - TOPIC_DAYS * DAY_MS,
       });
       const earlier = rows.filter((row) => row.atMs <= atMs);

@@ -215,7 +215,8 @@ async function buildWrites(store: Store, records: readonly TraceRecord[]): Promi
     const terms = extractSearchTerms(parts);
     let keys = indexKeys(parts, id, terms);
     if (old) {
-      const [oldKeys, newKeys] = [new Set(indexKeys(old, id)), new Set(keys)];
+      const oldKeys = new Set(indexKeys(old, id));
+      const newKeys = new Set(keys);
       for (const key of oldKeys.difference(newKeys)) writes.push({ type: 'del', key });
       keys = [...newKeys.difference(oldKeys)];
     }

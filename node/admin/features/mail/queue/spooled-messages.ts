@@ -86,7 +86,8 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     const decrypted = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
     const fromTrace = await envelopesFromTrace(ids.filter((_, i) => !decrypted?.[i]));
     for (const [i, id] of ids.entries()) {
-      const [mtimeMs, envelope] = [mtimes[i], decrypted?.[i] ?? fromTrace.get(id)];
+      const mtimeMs = mtimes[i];
+      const envelope = decrypted?.[i] ?? fromTrace.get(id);
       if (mtimeMs !== undefined && envelope)
         cache.set(id, { mtimeMs, envelope, isFromTrace: !decrypted?.[i] });
     }

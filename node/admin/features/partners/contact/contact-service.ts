@@ -93,8 +93,12 @@ export function contactService(deps: ServiceDeps) {
       const rows = [...contact.links]
         .filter(([id, { owner, issuedTo }]) => matchesSearch(request.search, id, owner, issuedTo))
         .map(([id, link]) => ({
-          ...{ id, owner: link.owner, issuedTo: link.issuedTo, state: uploadLinkState(link, nowMs) },
-          ...{ createdAtMs: link.createdAt, expiresAtMs: link.expiresAt },
+          id,
+          owner: link.owner,
+          issuedTo: link.issuedTo,
+          state: uploadLinkState(link, nowMs),
+          createdAtMs: link.createdAt,
+          expiresAtMs: link.expiresAt,
         }));
       return paginate(rows.reverse(), request);
     },

@@ -45,7 +45,8 @@ export function parseNumberTable(bytes: Uint8Array): NumberRow[] {
   const { start, addressColumn, numberColumn } = headings.findLast(
     (heading) => heading.addressColumn >= 0 && heading.numberColumn >= 0,
   ) ?? {
-    ...{ start: 0, addressColumn: 0 },
+    start: 0,
+    addressColumn: 0,
     numberColumn: hasTwoColumns ? 1 : -1,
   };
   if (numberColumn < 0) throw new AdminRefusal('malformed', 'sms.tableHeading');

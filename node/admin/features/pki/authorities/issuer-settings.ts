@@ -76,7 +76,15 @@ export async function buildIssuer(
   const seal: Seal = (secret) => sealPassword(keys, secret).catch(throwRefusal);
   const hasSecret = input.user === null && connector.settings.secret !== undefined;
   const issuer: ExternalIssuer = {
-    ...{ domain, group, protocol, url, trust, product, organisationId, challengeUrl, caName },
+    domain,
+    group,
+    protocol,
+    url,
+    trust,
+    product,
+    organisationId,
+    challengeUrl,
+    caName,
     fingerprint: input.fingerprint?.replace(/[\s:]/g, '').toLowerCase(),
     user: await buildUser(input, existing, seal),
     secret: hasSecret ? (password === undefined ? existing?.secret : await seal(password)) : undefined,

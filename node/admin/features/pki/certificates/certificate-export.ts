@@ -87,7 +87,8 @@ export async function exportFile(
     partnerKey?.facts.publicKey ?? models.ownKeys.findByFingerprint(fingerprint)?.facts.publicKey;
   if (!publicKey) throw new AdminRefusal('unknown', 'certificates.notFound');
   const bytes = fromBase64Url(publicKey);
-  const [name, mediaType] = [fingerprint.slice(-16), 'application/pgp-keys'];
+  const name = fingerprint.slice(-16);
+  const mediaType = 'application/pgp-keys';
   if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
   if (format === 'openpgp-armored')
     return { fileName: `${name}.asc`, mediaType, bytes: (await loadOpenPgpKeys()).armourKeys([bytes]) };

@@ -130,7 +130,9 @@ export function createPublicationUpdater(
     const domains = [...models.domainPublications.byId.keys()].filter(isActive);
     if (domains.length === 0 || !(await deps.ledger.status()).writable || !(await isLeader())) return;
     for (const domain of domains) {
-      const [lastAttempt, state, atMs] = [attempts.get(domain), describeKeyState(domain), nowMs()];
+      const lastAttempt = attempts.get(domain);
+      const state = describeKeyState(domain);
+      const atMs = nowMs();
       if (!isActive(domain) || (lastAttempt?.state === state && atMs - lastAttempt.atMs < RETRY_MS)) continue;
       attempts.set(domain, { state, atMs });
       const isInternal = models.users.findDomain(domainKeysAddress(domain)) !== null;

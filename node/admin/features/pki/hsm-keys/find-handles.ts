@@ -82,7 +82,8 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
   async function reconcile(key: HsmKey, gateway: string): Promise<Outcome> {
     const { keyId, resident } = key;
     const result = await findOrCopy(key);
-    const [recordedUri, at] = [resident[gateway], nowMs()];
+    const recordedUri = resident[gateway];
+    const at = nowMs();
     if (result.kind === 'proved') {
       const { uri } = result;
       if (uri !== recordedUri)

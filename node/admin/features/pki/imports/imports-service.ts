@@ -106,7 +106,8 @@ export function importsService(deps: ServiceDeps) {
   ): () => Promise<void> {
     const { fileName, content = 'keys', password, zipPassword = '', look: isPreview } = request;
     const { domains: domainList = new Uint8Array(), onlyAuthorities = false } = request;
-    const [findPasswords, domains] = [parsePasswordTable(request.passwords), parseDomainTable(domainList)];
+    const findPasswords = parsePasswordTable(request.passwords);
+    const domains = parseDomainTable(domainList);
     const listZipPasswords = (name: string, archive: string): string[] =>
       [
         ...new Set([zipPassword, ...findPasswords(archive || fileName), password, ...findPasswords(name)]),

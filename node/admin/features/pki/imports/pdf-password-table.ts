@@ -66,11 +66,13 @@ export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
 function findColumns({ cells }: TableRow): Columns | null {
   const find = (pattern: RegExp): number[] =>
     cells.flatMap((cell, index) => (pattern.test(cell.trim().normalize('NFC')) ? [index] : []));
-  const [recipient, password] = [find(HEADINGS.recipient), find(HEADINGS.password)];
+  const recipient = find(HEADINGS.recipient);
+  const password = find(HEADINGS.password);
   if (recipient.length === 0 || password.length === 0) return null;
   if (recipient.length + password.length > 2)
     throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const [sender = -1, organisation = -1] = [find(HEADINGS.sender)[0], find(HEADINGS.organisation)[0]];
+  const sender = find(HEADINGS.sender)[0] ?? -1;
+  const organisation = find(HEADINGS.organisation)[0] ?? -1;
   return { recipient: recipient[0]!, password: password[0]!, sender, organisation };
 }
 

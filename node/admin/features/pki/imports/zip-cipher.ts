@@ -73,7 +73,9 @@ const crcStep = (crc: number, byte: number): number => CRC_TABLE[(crc ^ byte) & 
 const HEADER_BYTES = 12;
 
 function decryptZipCrypto(entry: Entry, raw: Buffer, password: Buffer): DecryptedEntry | null {
-  let [key0, key1, key2] = [0x12345678, 0x23456789, 0x34567890];
+  let key0 = 0x12345678;
+  let key1 = 0x23456789;
+  let key2 = 0x34567890;
   const update = (byte: number): number => {
     key0 = crcStep(key0, byte);
     key1 = (Math.imul(key1 + (key0 & 0xff), 134775813) + 1) | 0;

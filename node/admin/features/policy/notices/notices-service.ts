@@ -118,14 +118,12 @@ export function noticesService(deps: ServiceDeps) {
       const id = `test-${randomBytes(8).toString('hex')}`;
       const ports = { ...deps, hostname: settings.hostname };
       const mail = buildNoticeMessage(ports, {
-        ...{
-          ...sample.notice,
-          id,
-          spoolId: `${settings.node}.0.${id}`,
-          language,
-          to,
-          from: `postmaster@${domain}`,
-        },
+        ...sample.notice,
+        id,
+        spoolId: `${settings.node}.0.${id}`,
+        language,
+        to,
+        from: `postmaster@${domain}`,
         content: { ...sample.notice.content, subject },
         letterhead: {
           ...sample.letterhead,

@@ -71,7 +71,11 @@ export function replayDecision(
     const [replayedPlan] = decide(() => ruleSet, singleRecipientView(view, recipient));
     const { rule, reasons } = replayedPlan!;
     return {
-      ...{ recipient: trace.recipient, atMs, position, ruleBook, rule },
+      recipient: trace.recipient,
+      atMs,
+      position,
+      ruleBook,
+      rule,
       ...describeReasons(reasons),
       ...describePlan(replayedPlan!),
       differences: findDifferences(original, replayedPlan!, trace),
@@ -116,7 +120,8 @@ function findDifferences(
   replayedPlan: RecipientPlan,
   trace: TracedDecision,
 ): ReplayDifference[] {
-  const [recorded, replayed] = [withoutWording(original), withoutWording(replayedPlan)];
+  const recorded = withoutWording(original);
+  const replayed = withoutWording(replayedPlan);
   // Earlier versions recorded English text instead of codes. Only their trace can be compared with it.
   const expected = original.reasons.some((reason) => typeof reason === 'string')
     ? original.reasons

@@ -175,7 +175,10 @@ async function explain(
     return outcome.recipients.map((recipient) => ({
       recipient,
       direction: getDirection(mail.zone, users.findDomain(recipient) !== null),
-      ...{ rule: null, actions: [], reasons: [], copies: [] },
+      rule: null,
+      actions: [],
+      reasons: [],
+      copies: [],
       ...describePlan({ end: { kind: 'hold', reason: outcome.reason }, copies: [] }),
     }));
   }

@@ -31,7 +31,14 @@ function withoutKeys(recipient: RecipientKeys): RecipientKeys {
   const { address, ruleSet, language, isInternal, enrolled, person, pdf, webmail, sms } = recipient;
   const isListed = Object.keys(person.attributes).length > 0 || person.unknown !== undefined;
   return {
-    ...{ address, ruleSet, language, isInternal, enrolled, person, pdf, webmail },
+    address,
+    ruleSet,
+    language,
+    isInternal,
+    enrolled,
+    person,
+    pdf,
+    webmail,
     isSenderInOtherOrganisation: recipient.isSenderInOtherOrganisation ?? false,
     comesBack: recipient.comesBack ?? false,
     certificate: null,

@@ -64,9 +64,16 @@ export async function createSupportBundle(
   const madeAt = new Date(nowMs).toISOString();
   const contents = {
     machine: {
-      ...{ madeAt, sealgate: VERSION, node: process.version, openssl: process.versions.openssl },
-      ...{ system: `${type()} ${release()} ${arch()}`, processors: availableParallelism(), load: loadavg() },
-      ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
+      madeAt,
+      sealgate: VERSION,
+      node: process.version,
+      openssl: process.versions.openssl,
+      system: `${type()} ${release()} ${arch()}`,
+      processors: availableParallelism(),
+      load: loadavg(),
+      memoryBytes: totalmem(),
+      freeMemoryBytes: freemem(),
+      upSeconds: uptime(),
     },
     status: redact(status, STATUS_ALLOWLIST),
     alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),

@@ -59,7 +59,15 @@ export function createClusterSummary(
     if (condition === null) return null;
     const members = rows.map(
       ({ node, name, role, isSelf, alive, behind, twinHosts, clockOffsetMs, refusal }) => ({
-        ...{ node, name, role, isSelf, alive, behind, twinHosts, clockOffsetMs, refusal },
+        node,
+        name,
+        role,
+        isSelf,
+        alive,
+        behind,
+        twinHosts,
+        clockOffsetMs,
+        refusal,
       }),
     );
     const offline = await ledger.offline.status();
@@ -87,7 +95,12 @@ export function buildMemberRows(facts: ClusterFacts, probes: readonly Probe[] | 
     const isSelf = node === view.self;
     return {
       ...observation,
-      ...{ site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts },
+      site,
+      peerAddress,
+      version,
+      spoolEpoch,
+      spoolOwner,
+      twinHosts,
       isSelf,
       alive: observation.alive ?? probe?.responds ?? null,
       clockOffsetMs: isSelf ? 0 : (probe?.clockOffsetMs ?? null),

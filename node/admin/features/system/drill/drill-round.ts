@@ -37,7 +37,8 @@ export async function runRound(
 ): Promise<DrillMeasurement[] | null> {
   const { layout, settings } = deps;
   if ((readRunLevel(layout)?.level ?? 'running') !== 'running') return null;
-  const [sinceMs, reason] = [Date.now(), `failover drill: ${actor.reason}`];
+  const sinceMs = Date.now();
+  const reason = `failover drill: ${actor.reason}`;
   const recordLevel = (level: 'draining' | 'running') =>
     recordAction(
       deps,

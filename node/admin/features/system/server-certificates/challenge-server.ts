@@ -101,7 +101,8 @@ function createLocalChallenges(settings: Settings) {
   /** Returns the problem, or an empty text. */
   async function serve({ id, answers, ...request }: ChallengeRequest): Promise<string> {
     if (answers === null) return endOrder(id).then(() => '');
-    const [port, host] = [request.port, settings.acme?.address ?? request.address];
+    const port = request.port;
+    const host = settings.acme?.address ?? request.address;
     const endpoint = `${host} ${port}`;
     clearTimeout(orders.get(id)?.timer);
     orders.set(id, { endpoint, answers, timer: setTimeout(endOrder, ABANDONED_AFTER_MS, id).unref() });

@@ -61,7 +61,8 @@ export function createHostInstaller(deps: ServiceDeps, keys: SharedKeys) {
     const version = currentVersion(server);
     const path = hostCertificatesPath(layout, server);
     const entries = await buildEntries(server);
-    const [existing, text] = [readTextIfExists(path), JSON.stringify(entries)];
+    const existing = readTextIfExists(path);
+    const text = JSON.stringify(entries);
     if (text !== (existing ?? '[]')) {
       // A damaged log is served only as far as it is intact, which is no reason to withdraw certificates.
       if (existing !== null && (await ledger.status()).damagedAt !== null) return;

@@ -226,7 +226,12 @@ async function buildAcmeTerms(
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
   const trust = trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('');
   return {
-    ...{ id, directory, names, contact, challengePort, challengeAddress },
+    id,
+    directory,
+    names,
+    contact,
+    challengePort,
+    challengeAddress,
     trust: trust ?? previousOrder?.trust ?? null,
     key: previousOrder?.key ?? (await sealSecret(JSON.stringify(generateAccountKey()))),
     user: account

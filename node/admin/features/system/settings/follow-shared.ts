@@ -74,7 +74,8 @@ export function createSharedFollower(deps: FollowDeps) {
   function resolveSettings({ values }: SharedSettings): { next: Settings; version: string } {
     const [forbidden] = values.flatMap((value) => findSharingProblem(value) ?? []);
     if (forbidden) throw new Error(forbidden);
-    const [file, text] = [settingsFilePath(settings), settingsText(settings)];
+    const file = settingsFilePath(settings);
+    const text = settingsText(settings);
     const next = parseSettingsText({ text, findEncodingLoss: () => null }, file, file, settings.data, values);
     return { next, version: hashVersion(text + JSON.stringify(values)) };
   }

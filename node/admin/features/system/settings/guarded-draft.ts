@@ -80,17 +80,16 @@ function listenerProblem(before: Settings, after: Settings): string | null {
 }
 
 function findDraftProblem(draft: SettingsDraft): string | null {
-  const [before, after] = [
-    parseWritten(draft.before, draft.shared.before),
-    parseWritten(draft.after, draft.shared.after),
-  ];
+  const before = parseWritten(draft.before, draft.shared.before);
+  const after = parseWritten(draft.after, draft.shared.after);
   const [file] = addedItems(listFilePaths(before), listFilePaths(after));
   if (file) return `${file.name}: files and programs can be set only on the host, in ${draft.file}`;
   if (addedItems(passwordRoutes(before), passwordRoutes(after)).length > 0)
     return `send.routes: the file, server, user and TLS mode of a route with a password can be set only on the host, in ${draft.file}`;
   if (addedItems(passwordScanners(before), passwordScanners(after)).length > 0)
     return `scan.scanners: the server of a scanner with a password can be changed only on the host, in ${draft.file}`;
-  const [oldProxy, newProxy] = [before.fetch.proxy, after.fetch.proxy];
+  const oldProxy = before.fetch.proxy;
+  const newProxy = after.fetch.proxy;
   if (
     newProxy?.passwordFile !== undefined &&
     (newProxy.url !== oldProxy?.url || newProxy.user !== oldProxy.user)
@@ -152,7 +151,8 @@ export function guardSharedValue(
     }
   };
   try {
-    const [before, after] = [readOld(), read(newValue)];
+    const before = readOld();
+    const after = read(newValue);
     const problem = extraCheck() ?? listenerProblem(before, after);
     if (problem !== null) throw new SettingsError(`${problem}.`);
     rejectNewFindings(before, after);

@@ -94,9 +94,14 @@ export function listSettingsEntries(
   return ENTRY_NAMES.map((name) => {
     const { value, isWritten, source } = lookup(name);
     return {
-      ...{ name, value: formatValue(value), json: toJson(name, value) },
-      ...{ isWritten, keeper: managingRole(name) },
-      ...{ source, isShareable: isShareable(name), defaultScope: defaultScope(name, source) },
+      name,
+      value: formatValue(value),
+      json: toJson(name, value),
+      isWritten,
+      keeper: managingRole(name),
+      source,
+      isShareable: isShareable(name),
+      defaultScope: defaultScope(name, source),
       shared: values.filter((shared) => shared.name === name).map(({ scope, value }) => ({ scope, value })),
     };
   });
@@ -104,10 +109,8 @@ export function listSettingsEntries(
 
 /** The changes that a draft makes to the file. Adding or removing an override counts even if the value stays the same. */
 export function diffDraft({ before, after, shared }: SettingsDraft): ChangedEntry[] {
-  const [oldValue, newValue] = [
-    createValueLookup(before, shared.before),
-    createValueLookup(after, shared.before),
-  ];
+  const oldValue = createValueLookup(before, shared.before);
+  const newValue = createValueLookup(after, shared.before);
   const comparisonKey = ({ merged, source }: EntryValue): string =>
     JSON.stringify([merged, ['file', 'default'].includes(source)]);
   return ENTRY_NAMES.filter((name) => comparisonKey(oldValue(name)) !== comparisonKey(newValue(name))).map(

@@ -118,7 +118,8 @@ export function createSettingsSharing(
       if (maxReadableFormat() < SHARING_FORMAT) return null;
       const stepActor = { ...actor, ...metaForStep(actor, 'settings') };
       const shouldShare = !keepSettings && !settings.tryOut;
-      let [isShared, hasDefaults] = [false, false];
+      let isShared = false;
+      let hasDefaults = false;
       try {
         await retryFor(requireWritableMember, REOPEN_TIMEOUT_MS, ({ code }) =>
           RETRYABLE_CODES.includes(code),

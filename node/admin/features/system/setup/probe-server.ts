@@ -33,10 +33,8 @@ const errorCause = (error: unknown): string =>
   (error as { reply?: string }).reply ?? (error as Error).message;
 
 function connectionFinding(server: Server, error: unknown): Finding {
-  const [name, cause] = [
-    serverName(server),
-    errorCause(error).replace(`${server.host}:${server.port}: `, ''),
-  ];
+  const name = serverName(server);
+  const cause = errorCause(error).replace(`${server.host}:${server.port}: `, '');
   if (cause === 'ECONNREFUSED') return createFinding('server-closed', name);
   if (cause === 'ENOTFOUND') return createFinding('name-unknown', server.host);
   if (cause === 'EAI_AGAIN') return createFinding('dns-silent', server.host, cause);

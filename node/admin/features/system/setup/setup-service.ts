@@ -157,7 +157,8 @@ async function sendTestMail(
   input: { readonly sender: string; readonly recipient: string },
   hasKeyword: boolean,
 ): Promise<SentTestMail> {
-  const [sender, recipient] = [parseAddressInput(input.sender), parseAddressInput(input.recipient)];
+  const sender = parseAddressInput(input.sender);
+  const recipient = parseAddressInput(input.recipient);
   if (models.users.findDomain(sender) === null || models.users.findDomain(recipient) !== null)
     throw new AdminRefusal('not-allowed', 'setup.testDirection');
   const sinceMs = Date.now();

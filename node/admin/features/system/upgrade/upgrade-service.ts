@@ -133,7 +133,11 @@ export function createUpgrades(deps: UpgradeDeps, status: StatusService, install
       const upgrade = models.upgrade.last; // Read before ending the drain: a step must not see an earlier attempt's drain.
       await endOwnDrain(deps, node);
       await job.poll(upgrade, {
-        ...{ ...checks, node, name: settings.node, version: VERSION, installer },
+        ...checks,
+        node,
+        name: settings.node,
+        version: VERSION,
+        installer,
         drain: createDrainStep(deps, status, node),
         isResponding: async (other) =>
           (await cluster.view()).quorum ? (await fetchWaitReason(other)) !== null : null,

@@ -46,7 +46,8 @@ export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
   if (accountKind(entry) === 'shared') return false;
   const text = (name: string): string => firstText(entry, name);
   // "Never" is 0 or 2^63-1 for accountExpires ([MS-ADA1] 2.1), and 0 or -1 for shadowExpire (shadow(5)).
-  const [ticks, days] = [Number(text('accountexpires')), Number(text('shadowexpire'))];
+  const ticks = Number(text('accountexpires'));
+  const days = Number(text('shadowexpire'));
   return (
     (Number(text('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
     text('nsaccountlock').toLowerCase() === 'true' || // 389 Directory Server and FreeIPA.

@@ -103,7 +103,9 @@ export function directoriesService(deps: Deps) {
             user: user && { dn: user.dn, password: '' },
             ...(cloud && { cloud: { ...cloud, secret: '' } }),
           },
-          ...{ isStarted, condition, isStale: isStale(directory, nowMs()) },
+          isStarted,
+          condition,
+          isStale: isStale(directory, nowMs()),
           seats: seats.get(directoryKey(name)) ?? 0,
           readAtMs: deps.past ? null : readings.lastReadAtMs(name),
         };

@@ -110,12 +110,20 @@ export function planSync(
   const seats =
     settings.seats &&
     planSeats({
-      ...{ models, settings, users: users.after, accounts, atMs },
+      models,
+      settings,
+      users: users.after,
+      accounts,
+      atMs,
       undecided: contents.undecided,
       isInSeatGroup: (key) => hasSeat(after(key)),
     });
   const certificates = planClientCertificates({
-    ...{ models, users: users.after, accounts, lists: directory, atMs },
+    models,
+    users: users.after,
+    accounts,
+    lists: directory,
+    atMs,
     entries: settings.readsCertificates ? contents.certificates : [],
     before: models.clientCertificates.holders(directoryKey(settings.name)),
   });
@@ -123,7 +131,10 @@ export function planSync(
   const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], users.after, after);
   const shrunk = shrunkGroups(models, settings, users.before, before, after);
   const lost = lostGroups({
-    ...{ empty: emptyGroups, groupEntries: contents.groups, people: [...users.before.keys()], before },
+    empty: emptyGroups,
+    groupEntries: contents.groups,
+    people: [...users.before.keys()],
+    before,
     lostViaGroupsFile: (groups === null ? (seats?.changes ?? []) : []).filter(
       ({ kind, address }) =>
         kind === 'retire' && !hasSeat(before(models.directory.findPrimaryAddress(address) ?? '')),
@@ -145,7 +156,11 @@ export function planSync(
     ),
   ];
   const preview: SyncPreview = {
-    ...{ name: settings.name, isStarted, halts, notAsked: contents.notAsked, warnings: contents.warnings },
+    name: settings.name,
+    isStarted,
+    halts,
+    notAsked: contents.notAsked,
+    warnings: contents.warnings,
     people: users.preview,
     groups: groups?.preview ?? null,
     certificates:
@@ -275,7 +290,8 @@ function shrunkGroups(
   const isInUse = createGroupUsageCheck(models, settings);
   const sizes = new Map<string, { before: number; lost: number }>();
   for (const key of users.keys()) {
-    const [previousGroups, currentGroups] = [before(key), after(key)];
+    const previousGroups = before(key);
+    const currentGroups = after(key);
     for (const group of previousGroups) {
       const size = sizes.get(group) ?? { before: 0, lost: 0 };
       size.before += 1;

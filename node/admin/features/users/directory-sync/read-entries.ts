@@ -76,7 +76,9 @@ function withExternalGroups(
     );
     const attributes = {
       ...group.attributes,
-      ...{ member: toValues([...members]), uniquemember: [], memberof: toValues(parents) },
+      member: toValues([...members]),
+      uniquemember: [],
+      memberof: toValues(parents),
       memberuid: [...parts].flatMap((part) => part.attributes.memberuid ?? []),
     };
     return { dn, attributes };
@@ -147,7 +149,12 @@ async function readFromCloud(
   const { hiddenGroups, unknownMailboxes } = contents;
   const unknown = unknownMailboxes.map(({ addresses }) => addresses[0]!);
   return {
-    ...{ kind: 'ok', server: cloudLabel(cloud), users, groups, certificates: [], notAsked: [] },
+    kind: 'ok',
+    server: cloudLabel(cloud),
+    users,
+    groups,
+    certificates: [],
+    notAsked: [],
     warnings: [
       ...toWarnings('hidden-groups', hiddenGroups),
       ...toWarnings('same-name', sameNames),
@@ -258,10 +265,17 @@ export const checkBind = (
   { server, startTls, authority, user }: Omit<ServerRequest, 'what' | 'filter'>,
 ) =>
   fetch.searchDirectory({
-    ...{ server, startTls, timeoutMs: BIND_TIMEOUT_MS, bytesMax: 1_000_000, entriesMax: 1 },
+    server,
+    startTls,
+    timeoutMs: BIND_TIMEOUT_MS,
+    bytesMax: 1_000_000,
+    entriesMax: 1,
     ...(authority !== null && { trust: authority }),
     ...(user && { user }),
-    ...{ base: '', scope: 'base', filter: '(objectClass=*)', attributes: ['namingContexts'] },
+    base: '',
+    scope: 'base',
+    filter: '(objectClass=*)',
+    attributes: ['namingContexts'],
   });
 
 export const buildServerRequest = (

@@ -117,8 +117,16 @@ async function importList(
     const isLast = from + PART_ENTRIES >= upserts.length;
     const command = {
       type: 'ImportPeopleList' as const,
-      ...{ list, kind, version, size, directory, set: upserts.slice(from, from + PART_ENTRIES) },
-      ...{ gone: isLast ? change.gone : [], losing: change.losing.length, confirmed: true, at: actor.atMs },
+      list,
+      kind,
+      version,
+      size,
+      directory,
+      set: upserts.slice(from, from + PART_ENTRIES),
+      gone: isLast ? change.gone : [],
+      losing: change.losing.length,
+      confirmed: true,
+      at: actor.atMs,
     };
     const decision = userListDecider.decide(command, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);

@@ -22,19 +22,22 @@ const SAMPLE_SIZE = 20;
 
 /** The numbers are LDAP result codes (RFC 4511, appendix A). */
 const FINDINGS: Readonly<Record<string, ServerFinding>> = {
-  ...{ ENOTFOUND: 'no-such-name', EAI_AGAIN: 'no-such-name' },
-  ...{ ECONNREFUSED: 'no-connection', ECONNRESET: 'no-connection', EHOSTUNREACH: 'no-connection' },
-  ...{ ENETUNREACH: 'no-connection', ETIMEDOUT: 'no-connection' },
-  ...{
-    1: 'sign-in',
-    8: 'sign-in',
-    34: 'sign-in',
-    48: 'sign-in',
-    49: 'sign-in',
-    50: 'sign-in',
-    53: 'sign-in',
-  },
-  ...{ 10: 'base', 32: 'base' },
+  ENOTFOUND: 'no-such-name',
+  EAI_AGAIN: 'no-such-name',
+  ECONNREFUSED: 'no-connection',
+  ECONNRESET: 'no-connection',
+  EHOSTUNREACH: 'no-connection',
+  ENETUNREACH: 'no-connection',
+  ETIMEDOUT: 'no-connection',
+  1: 'sign-in',
+  8: 'sign-in',
+  34: 'sign-in',
+  48: 'sign-in',
+  49: 'sign-in',
+  50: 'sign-in',
+  53: 'sign-in',
+  10: 'base',
+  32: 'base',
 };
 
 function classifyFailure(failure: FetchFailure): ServerFinding {
@@ -80,7 +83,9 @@ async function testCloud(
     .map(({ addresses, state }) => ({ address: addresses[0]!, isDisabled: state === 'disabled' }));
   return {
     servers: [{ server, finding: users.length === 0 ? 'nobody' : 'well', detail: '' }],
-    ...{ people: users, groups: contents.groups.flatMap(({ name }) => name ?? []), notAsked: [] },
+    people: users,
+    groups: contents.groups.flatMap(({ name }) => name ?? []),
+    notAsked: [],
   };
 }
 
@@ -112,7 +117,9 @@ async function testServer(
   const referrals = await searchServer(ports.fetch, referralRequest);
   if (referrals.kind !== 'ok') return failure(classifyFailure(referrals), referrals.detail);
   return {
-    ...{ server, finding: 'well', detail: '' },
+    server,
+    finding: 'well',
+    detail: '',
     people: users.entries.map((entry) => {
       const { mail = [], proxyaddresses = [] } = entry.attributes;
       const values = [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8'));

@@ -129,7 +129,13 @@ export const directoryRouter = router({
       when: ({ forRules }) => forRules,
       // The admin UI and the CLI compress differently, and ask for different rows in the result.
       binds: async ({ base64, list, isPartial, encoding, columns, mapping, sheet, seats }) => ({
-        ...{ list, isPartial, encoding, columns, mapping, sheet, seats },
+        list,
+        isPartial,
+        encoding,
+        columns,
+        mapping,
+        sheet,
+        seats,
         file: await fileDigest(Buffer.from(base64, 'base64')),
       }),
       async shows({ confirmed, ...input }, { directory }) {

@@ -17,7 +17,13 @@ type EntryKind = 'people' | 'groups';
 /** Only these attributes are requested; photos and certificates would make up 90% of a full response. */
 export const EXPORTED_ATTRIBUTES: Readonly<Record<EntryKind, readonly string[]>> = {
   people: [
-    ...['mail', 'proxyAddresses', 'memberOf', 'sAMAccountName', 'uid', 'displayName', 'cn'],
+    'mail',
+    'proxyAddresses',
+    'memberOf',
+    'sAMAccountName',
+    'uid',
+    'displayName',
+    'cn',
     ...DIRECTORY_ATTRIBUTES,
   ],
   groups: [

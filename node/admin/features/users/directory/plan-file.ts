@@ -112,7 +112,8 @@ async function copyLists(
 
 /** A binary search, because a map would take ten times the memory while it grows. */
 function findByName(sorted: readonly ListEntry[], name: string): ListEntry | undefined {
-  let [from, to] = [0, sorted.length];
+  let from = 0;
+  let to = sorted.length;
   while (from < to) {
     const middle = (from + to) >>> 1;
     if (sorted[middle]!.name < name) from = middle + 1;
@@ -176,7 +177,8 @@ function buildEvents(
     { set: steps.pop()?.set ?? [], gone: firstGone },
     ...moreGone.map((gone) => ({ set: [], gone })),
   );
-  const [stream, meta] = [userListStream(list), metaForStep(actor, 'list')];
+  const stream = userListStream(list);
+  const meta = metaForStep(actor, 'list');
   const state = directory.list(list)?.state ?? userListDecider.zero;
   const common = {
     list,

@@ -103,7 +103,10 @@ export function* readTable(
     );
   const columns = kind === 'people' ? layout.columns : [];
   return {
-    ...{ kind, entries, problems, withoutAddress },
+    kind,
+    entries,
+    problems,
+    withoutAddress,
     rows: [...skipped, ...pass.value.rows].sort(byLine),
     attributes: [...new Set(columns.flatMap(({ attribute }) => attribute ?? []))],
     leftOut: columns.filter(({ role, key }) => role === 'ignore' && key !== '').map(({ title }) => title),

@@ -99,7 +99,9 @@ export async function searchServer(
   if (typeof base !== 'string') return base;
   const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
-    ...[...EXPORTED_ATTRIBUTES[what], ...INTERNAL_ATTRIBUTES[what], ...extraAttributes],
+    ...EXPORTED_ATTRIBUTES[what],
+    ...INTERNAL_ATTRIBUTES[what],
+    ...extraAttributes,
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
   const inPages = entriesMax === undefined;
@@ -137,7 +139,10 @@ export async function searchCertificates(
   const userFilter = request.filter.replace(/^(?!\().+/, '($&)');
   const search = (part: string): Promise<DirectoryResult> =>
     fetch.searchDirectory({
-      ...{ ...common, base, scope: 'sub', inPages: true },
+      ...common,
+      base,
+      scope: 'sub',
+      inPages: true,
       filter: `(&${userFilter}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
       attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...extraAttributes],
     });

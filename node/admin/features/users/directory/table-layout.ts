@@ -123,10 +123,8 @@ function findHeader(rows: readonly TableRow[], selected: readonly string[], mapp
   for (const row of rows) {
     if (best && row.cells.some(hasAddress)) break;
     if (row.cells.some(hasAddress)) continue;
-    const [usual, mapped] = [
-      parseColumns(row.cells, selected, []),
-      parseColumns(row.cells, selected, byHeader),
-    ];
+    const usual = parseColumns(row.cells, selected, []);
+    const mapped = parseColumns(row.cells, selected, byHeader);
     if (!identifiesUsers(usual) && !identifiesUsers(mapped)) continue;
     const count = mapped.filter(({ role, usualRole }) => role !== 'ignore' || usualRole !== 'ignore').length;
     if (count > bestCount) {

@@ -96,7 +96,8 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
     if (!entry) throw unreadable(refusalText('tables.workbook.partMissing'));
     // Unpacking stops at the declared size, so a part gains nothing by understating it.
     if (entry.uncompressedSize > PART_BYTES_MAX) throw unreadable(refusalText('tables.workbook.tooLarge'));
-    const [parser, decoder] = [createXmlParser(handler), new TextDecoder()];
+    const parser = createXmlParser(handler);
+    const decoder = new TextDecoder();
     let checksum = 0;
     try {
       for await (const chunk of await archive.openReadStreamPromise(entry)) {
@@ -145,7 +146,11 @@ async function* sheetRows(
   const rows: TableRow[] = [];
   const text = createCellTextCollector();
   let cells: string[] = [];
-  let [line, column, type, isHidden, isFormula] = [0, 0, '', false, false];
+  let line = 0;
+  let column = 0;
+  let type = '';
+  let isHidden = false;
+  let isFormula = false;
   function open(name: string, { r: reference, t: cellType = 'n', hidden = '', ref = '' }: Attributes): void {
     if (name === 'row') {
       line = Number(reference) || line + 1;

@@ -131,7 +131,10 @@ function approvalDetails({ address, aliases, uniqueNames }: Identity): Record<st
 }
 
 const toRow = ({ address, atMs, actor, reason, underWay, position }: ErasureRecord): ErasureRow => ({
-  ...{ address, atMs, actor, reason },
+  address,
+  atMs,
+  actor,
+  reason,
   position: underWay ? null : String(position),
 });
 
@@ -166,7 +169,12 @@ async function buildPreview(
   // A key shared by two addresses is erased with the second, so the first must be erasable even if it has nothing else.
   const sharesKey = data.remains.some(({ kind }) => kind === 'shared-key');
   const preview = {
-    ...{ address, waiting, goes, events, hasTraces, remains },
+    address,
+    waiting,
+    goes,
+    events,
+    hasTraces,
+    remains,
     follows: listConsequences(data.erasable, isOrderPending),
     hasStatement: models.erasures.listByAddress(address).some(({ underWay }) => underWay === null),
     aliases: identity.aliases,

@@ -44,7 +44,11 @@ function findPersonalKeys(models: ReadModels, address: string): PersonalKeys {
   const privateKeys = [...models.ownKeys.all()].filter(isOwned);
   const imported = privateKeys.filter(({ facts }) => isImported(facts)).length;
   const result: PersonalKeys = {
-    ...{ privateKeys, ownCertificates: [], certificates: [], openPgpKeys: [], blocked: [] },
+    privateKeys,
+    ownCertificates: [],
+    certificates: [],
+    openPgpKeys: [],
+    blocked: [],
     assignments: models.keyAssignments.get(address).keys.map(({ key }) => `${key} ${address}`),
     counts: { shared: 0, foreign: 0, imported },
   };

@@ -82,8 +82,13 @@ export async function planRedaction(
     memoised(inUse, address, () => belongsToOther(address) || hasOwnData(models, address, deps.nowMs()));
   const subject = new DataSubject(identity, pseudonym, isInUse);
   const search: Search = {
-    ...{ models, subject, data, testedAttributes: testedAttributes(models) },
-    ...{ subjectStreams: new Set(), keptKeys: new Set(), keptLists: new Set() },
+    models,
+    subject,
+    data,
+    testedAttributes: testedAttributes(models),
+    subjectStreams: new Set(),
+    keptKeys: new Set(),
+    keptLists: new Set(),
   };
   const redactedStreams = new Set<string>();
   let hasNewerData = false;

@@ -60,7 +60,8 @@ export function delegatesService(deps: ServiceDeps) {
     { fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest,
     actor: Actor,
   ): Delegation {
-    const [address, delegate] = [parseInternalAddress(names.address), parseInternalAddress(names.deputy)];
+    const address = parseInternalAddress(names.address);
+    const delegate = parseInternalAddress(names.deputy);
     if (models.users.findOrganisation(address) !== models.users.findOrganisation(delegate))
       throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
     if (isOperatorsAddress(delegate, actor))

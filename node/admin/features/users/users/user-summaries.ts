@@ -124,7 +124,8 @@ async function listUsers(models: UserModels): Promise<string[]> {
   const seatHolders = Array.from(users.people(), ({ address }) => address);
   await forEachYielding(seatHolders, (address) => {
     if (parseDomainKeysAddress(address) !== null) return;
-    const [displayed, userKey] = [addressesByUser(address), toUserKey(address)];
+    const displayed = addressesByUser(address);
+    const userKey = toUserKey(address);
     if (!displayed.has(userKey) || directory.findPrimaryAddress(address) === addressKey(address))
       displayed.set(userKey, address);
   });

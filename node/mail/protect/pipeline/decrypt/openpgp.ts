@@ -113,7 +113,8 @@ const EDGE_BYTES = 4096;
 
 /** Decrypting such a file would drop that text. */
 function hasTextAroundArmour(file: Source): boolean {
-  let [head, tail] = [Buffer.alloc(0), Buffer.alloc(0)];
+  let head = Buffer.alloc(0);
+  let tail = Buffer.alloc(0);
   const isBinary = (): boolean => (head[0] ?? 0) >= 0x80 && !isArmoured(head);
   for (const piece of toChunks(file)) {
     head = Buffer.concat([head, piece.subarray(0, EDGE_BYTES - head.length)]);

@@ -35,13 +35,11 @@ export async function buildKeyMessages(
     const key = `keys ${recipient}`;
     const language = senderLanguage ?? 'en';
     const text = await composeNotice(message, ports, {
-      ...{
-        kind: 'publicKeys',
-        language,
-        from: owner,
-        to: recipient,
-        ...findDisplayNames(message, owner, recipient),
-      },
+      kind: 'publicKeys',
+      language,
+      from: owner,
+      to: recipient,
+      ...findDisplayNames(message, owner, recipient),
       content: {
         subject: noticeTexts(language)('publicKeys.subject', { owner }),
         text: reportLanguages(language)

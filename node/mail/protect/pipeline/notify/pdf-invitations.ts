@@ -22,9 +22,16 @@ export async function buildPdfInvitations(
     const key = `pdf-invitation ${to}`;
     const names = findDisplayNames(message, sender, to);
     const pieces = await composeNotice(message, ports, {
-      ...{ kind: 'pdfInvitation', language, from: sender, to, ...names },
+      kind: 'pdfInvitation',
+      language,
+      from: sender,
+      to,
+      ...names,
       content: pdfInvitationNotice(language, {
-        ...{ sender: names.fromName ?? sender, link, untilMs, isReminder: false },
+        sender: names.fromName ?? sender,
+        link,
+        untilMs,
+        isReminder: false,
         timeZone: resolveTimeZone(ports.settings),
       }),
       messageId: noticeId(message, [key, to], ports),

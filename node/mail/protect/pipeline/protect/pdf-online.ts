@@ -81,8 +81,15 @@ function buildPasswordCopy(
   const { servers, untilMs, proof, username } = online;
   const { writer: sender, atMs } = common;
   const record: MailboxRecord = {
-    ...{ v: 1, mailbox: mailbox.name, publicKey: toBase64Url(mailbox.publicKey), lock: mailbox.lock },
-    ...{ series: 1, changes: 1, isClosed: false, language: answer.partnerLanguage, ofPdf: true },
+    v: 1,
+    mailbox: mailbox.name,
+    publicKey: toBase64Url(mailbox.publicKey),
+    lock: mailbox.lock,
+    series: 1,
+    changes: 1,
+    isClosed: false,
+    language: answer.partnerLanguage,
+    ofPdf: true,
   };
   const header = {
     ...common,
@@ -90,7 +97,11 @@ function buildPasswordCopy(
     ...(online.allowsReply && { replyAs: { address, proof } }),
   };
   const card: PdfCard = {
-    ...{ mailbox: mailbox.name, sender, username, proof, accountLink },
+    mailbox: mailbox.name,
+    sender,
+    username,
+    proof,
+    accountLink,
     senderName: findDisplayNames(message, sender, address).fromName ?? '',
     isNumeric: answer.origin === 'made' && /^\d+$/.test(password ?? ''),
   };

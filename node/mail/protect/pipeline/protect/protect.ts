@@ -202,7 +202,10 @@ const withoutTls = (group: CopyGroup): CopyGroup =>
     : group;
 
 const toOutgoing = ({ index, recipients, plannedFor, isExtraCopy, copy }: CopyGroup) => ({
-  ...{ index, recipients, plannedFor, copy },
+  index,
+  recipients,
+  plannedFor,
+  copy,
   ...(isExtraCopy && { isExtraCopy }),
 });
 

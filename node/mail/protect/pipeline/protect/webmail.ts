@@ -59,7 +59,10 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const sealedMetadata = sealMetadata({ ...metadata, link: token }, readFileSync(spoolPublicKey));
     const item = {
       ...fields,
-      ...{ name, about: sealedMetadata, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
+      name,
+      about: sealedMetadata,
+      atMs,
+      expiresAtMs: atMs + keepDays * DAY_MS,
       ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
     };
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch, publicKey);
@@ -84,7 +87,11 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
       sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
     const password = isChosen ? 'own' : response.delivery === 'sms' ? 'sms' : passwordSource;
     const pieces = await composeNotice(message, ports, {
-      ...{ kind: 'newMessage', language: partnerLanguage, from: writer, to: recipient, ...names },
+      kind: 'newMessage',
+      language: partnerLanguage,
+      from: writer,
+      to: recipient,
+      ...names,
       content: newMessageNotice(partnerLanguage, { sender, link, address: recipient, password, signIn }),
       messageId: traceableMessageId(noticeId(message, [key, recipient], ports), 'notification', spoolId),
       original: message.entity.header,

@@ -47,7 +47,8 @@ export async function requestPdfPasswords(
   const days = senderControlUrl === undefined ? null : parseExpiryDays(message.facts.subject);
   const latestMs = typeof days === 'number' ? session.receivedAtMs + days * DAY_MS : Number.POSITIVE_INFINITY;
   const language = contentLanguage(message.entity.header);
-  const [replyTo, others] = [headerAddresses(message, ['reply-to']), headerAddresses(message, ['to', 'cc'])];
+  const replyTo = headerAddresses(message, ['reply-to']);
+  const others = headerAddresses(message, ['to', 'cc']);
   for (const { recipient, copies } of message.plans) {
     const copy = copies.find(({ protection }) => protection.encrypt === 'pdf');
     if (!copy) continue;

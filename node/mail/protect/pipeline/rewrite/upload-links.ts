@@ -28,7 +28,10 @@ export async function requestUploadLinks(
   const isUnmodifiable = isSealed || isEncrypted || isSigned || isCalendar;
   const areAdded = !isUnmodifiable && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
   const notices = await callMain('uploadLinks', {
-    ...{ spoolId: mail.header.spoolId, sender, recipients, areAdded },
+    spoolId: mail.header.spoolId,
+    sender,
+    recipients,
+    areAdded,
     subject: removeCommands(subject, getCommands(first)),
     messageId: firstValue(entity.header, 'message-id') ?? '',
   });

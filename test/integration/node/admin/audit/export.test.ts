@@ -104,7 +104,8 @@ describe('an exported log', () => {
 
   it('reports two swapped events', async () => {
     const changed = [...lines];
-    const [a, b] = [lineOf(700), lineOf(701)];
+    const a = lineOf(700);
+    const b = lineOf(701);
     [changed[a], changed[b]] = [changed[b]!, changed[a]!];
     assert.equal(wrongAt(await verifyAs(changed.join(''))), '700');
   });

@@ -125,7 +125,9 @@ describe('a backup', () => {
 
   it('contains nothing that was erased from or replaced in the vault', async () => {
     const { vault } = stage.parts.ledger;
-    const [erased, replaced, kept] = [randomBytes(32), randomBytes(32), randomBytes(32)];
+    const erased = randomBytes(32);
+    const replaced = randomBytes(32);
+    const kept = randomBytes(32);
     await vault.put('data-key/erased', erased);
     await vault.delete('data-key/erased');
     await vault.put('data-key/kept', replaced);
@@ -180,7 +182,8 @@ describe('a restore', () => {
 
   it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
     const { root, serverCertificates } = stage.parts.layout;
-    const [pem, file] = [join(serverCertificates, 'web.pem'), join(folder, 'old', 'sealgate.yaml')];
+    const pem = join(serverCertificates, 'web.pem');
+    const file = join(folder, 'old', 'sealgate.yaml');
     put(pem, 'certificate and key');
     put(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
     const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));

@@ -109,7 +109,8 @@ describe('a lost majority', () => {
   it('can be recovered by two operators with authenticator apps, although the use of a code cannot be recorded', async (t) => {
     for (const id of ['tina', 'theo']) await web.addOperator(id, ['system-operator']);
     await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
-    const [tina, theo] = [await withApp('tina'), await withApp('theo')];
+    const tina = await withApp('tina');
+    const theo = await withApp('theo');
     t.mock.method(web.deps.ledger, 'status', async () => ({ writable: false }));
     web.advance(RECENT_AUTH_MS + 1);
     const recover = async (code?: string) => {

@@ -25,8 +25,13 @@ import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const gone: Alert = {
-  ...{ code: 'gateway-gone', severity: 'amber', facts: {}, sentence: 'look', page: '/cluster' },
-  ...{ of: 'cluster', isUrgent: true },
+  code: 'gateway-gone',
+  severity: 'amber',
+  facts: {},
+  sentence: 'look',
+  page: '/cluster',
+  of: 'cluster',
+  isUrgent: true,
 };
 let real: RealParts;
 before(async () => {
@@ -42,7 +47,9 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   const { close: endSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
   t.after(endSend);
   const parts: MonitorDeps = {
-    ...{ ...real.parts, layout, isLeader: async () => true },
+    ...real.parts,
+    layout,
+    isLeader: async () => true,
     fetch: { post: () => assert.fail('there is no webhook') },
     gateways: {
       queryAll: (ask) =>
@@ -115,7 +122,8 @@ it("are accepted from another gateway only for a channel's address", async (t) =
 
 it('mark the channel as failing from when their mail domain is removed until it is added again', async (t) => {
   const { look, problems, queued } = await gatewayWith(t);
-  const [users, ours] = [usersService(real.parts), { domain: 'example.org' }];
+  const users = usersService(real.parts);
+  const ours = { domain: 'example.org' };
   await users.removeDomain(ours, real.by('cli'));
   assert.match(await problems(), /the mail domain of it@example.org was removed/);
   await look();

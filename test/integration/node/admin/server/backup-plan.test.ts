@@ -26,10 +26,14 @@ import { NO_S3_SERVER, s3Server } from '#test/support/node/admin/backup/s3-serve
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
-const [first, second] = [await generateAgeKey(), await generateAgeKey()];
+const first = await generateAgeKey();
+const second = await generateAgeKey();
 const plan: BackupPlanChange = {
-  ...{ keys: [first.publicKey], target: { kind: 'folder', path: folder } },
-  ...{ everyHours: 0, atHourUtc: 2, keepDays: 30 },
+  keys: [first.publicKey],
+  target: { kind: 'folder', path: folder },
+  everyHours: 0,
+  atHourUtc: 2,
+  keepDays: 30,
 };
 let stage: RealParts;
 let backups: BackupService;
@@ -133,7 +137,9 @@ describe('the backup plan', () => {
 
 describe('old backups', () => {
   it('are kept if they are the last good ones, however many have failed their test since', async () => {
-    const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, createFolderStore(folder)];
+    const node = 'gateway-9-5f3a09c2';
+    const dayMs = 86_400_000;
+    const store = createFolderStore(folder);
     const nameOn = (day: number): string => formatBackupName(node, day * dayMs);
     const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
     const bad: BackupEnd = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };

@@ -25,7 +25,8 @@ async function statuses(count: number, call: () => Promise<{ status: number }>):
 describe('the rate limit', () => {
   it('refuses an operator’s costly calls until Retry-After has passed, and nothing else', async (t) => {
     const { web } = await limited(t);
-    const [anna, ben] = [webClient(web.url), webClient(web.url)];
+    const anna = webClient(web.url);
+    const ben = webClient(web.url);
     for (const [name, client] of Object.entries({ anna, ben })) {
       await web.addOperator(name, ['auditor']);
       await client.signIn(name, PASSWORD);

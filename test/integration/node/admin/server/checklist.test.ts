@@ -28,7 +28,12 @@ const server = (
   source: ServerRow['source'],
   notAfterMs = Infinity,
 ): ServerRow => ({
-  ...{ server: name, source, mayUseOwnAuthority: true, acme: null, mayShare: false, shared: null },
+  server: name,
+  source,
+  mayUseOwnAuthority: true,
+  acme: null,
+  mayShare: false,
+  shared: null,
   certificate: source === 'none' ? null : { names: [], issuer: '', notAfterMs, sha256: '', intermediates: 0 },
 });
 

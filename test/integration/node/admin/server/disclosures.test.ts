@@ -109,7 +109,8 @@ describe('a disclosure', () => {
     };
     const reasons = async () =>
       (await ledger.readStream('disclosure/logExport.begin')).map(({ reason }) => reason);
-    const [first, second] = [randomUUID(), randomUUID()];
+    const first = randomUUID();
+    const second = randomUUID();
     assert.deepEqual(await operator(into(stopped)).logExport.begin({ reason: second }), {
       path: '/somewhere',
     });

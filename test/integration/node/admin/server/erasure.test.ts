@@ -135,7 +135,8 @@ async function partnerCertificate(address: string, names = ''): Promise<string> 
 
 describe('an erasure', () => {
   it('is not undone by an old file: its user gets no seat, and the row says what is recorded', async () => {
-    const [ines, client] = ['ines@example.org', 'client@customer.example'];
+    const ines = 'ines@example.org';
+    const client = 'client@customer.example';
     const text = `mail,name\nInes@Example.org,Ines\n${client},Client\nivo@example.org,Ivo\n`;
     const file = { bytes: Buffer.from(text), encoding: null, columns: [], list: 'old', isPartial: false };
     const importOld = async (seats: boolean) => {
@@ -213,7 +214,8 @@ describe('an erasure', () => {
   });
 
   it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
-    const [pia, alias] = ['pia@partner.example', 'p.alias@partner.example'];
+    const pia = 'pia@partner.example';
+    const alias = 'p.alias@partner.example';
     const blocked = await partnerCertificate(pia);
     await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.by('cli'));
     const shared = await partnerCertificate(pia, `,email:${alias}`);
@@ -243,7 +245,8 @@ describe('an erasure', () => {
   });
 
   it('can remove a certificate for two addresses when nothing else is held about them', async () => {
-    const [first, second] = ['one@partner.example', 'two@partner.example'];
+    const first = 'one@partner.example';
+    const second = 'two@partner.example';
     await partnerCertificate(first, `,email:${second}`);
     await erase(first);
     assert.equal(parts.models.certificates.listByAddress(second).length, 1);
@@ -291,7 +294,8 @@ describe('an erasure', () => {
   });
 
   it("leaves a namesake's name and the rules in force, until the rules are edited", async () => {
-    const [nina, namesake] = ['nina@example.org', 'janina@example.org'];
+    const nina = 'nina@example.org';
+    const namesake = 'janina@example.org';
     for (const address of [nina, namesake])
       await usersService(parts).enroll(
         { address, name: 'Nina Berg' },
@@ -382,7 +386,8 @@ describe('an erasure', () => {
   });
 
   it("keeps a subaddress that has its own list entry, and a department's name", async () => {
-    const [address, lab] = ['hr@example.org', 'hr+lab@example.org'];
+    const address = 'hr@example.org';
+    const lab = 'hr+lab@example.org';
     await usersService(parts).enroll({ address, name: 'Human Resources' }, stage.by('cli'));
     await importList('staff', `mail,department\n${lab},Human Resources\n`);
     assert.ok((await remainsOf(address)).includes('namesake'));

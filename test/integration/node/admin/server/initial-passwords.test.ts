@@ -22,7 +22,11 @@ async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
   two.clock.nowMs = Date.now();
   const browser = webClient(web.url);
   return {
-    ...{ two, web, port, browser, setDemoMode },
+    two,
+    web,
+    port,
+    browser,
+    setDemoMode,
     local: createAdminClient(web.layout),
     password: first?.password ?? '',
     signIn: async (password: string, name = 'admin') =>

@@ -34,13 +34,12 @@ async function pair(t: TestContext, server: SharedCertificateServer) {
       rmSync(layout.root, { recursive: true });
     });
     const deps = {
-      ...{
-        settings: { node, [server]: {} },
-        layout,
-        log: pino({ level: 'silent' }),
-        nowMs: () => state.nowMs,
-      },
-      ...{ models: { sharedCertificates: { of } }, ledger: { status: async () => ({ damagedAt: null }) } },
+      settings: { node, [server]: {} },
+      layout,
+      log: pino({ level: 'silent' }),
+      nowMs: () => state.nowMs,
+      models: { sharedCertificates: { of } },
+      ledger: { status: async () => ({ damagedAt: null }) },
     };
     const start = () =>
       createSharedInstaller(deps as never, { open: async () => privateKey } as never, reports);
@@ -54,7 +53,8 @@ async function pair(t: TestContext, server: SharedCertificateServer) {
     }));
   }
 
-  const [first, second] = [await gateway('gw-1'), await gateway('gw-2')];
+  const first = await gateway('gw-1');
+  const second = await gateway('gw-2');
   return { state, first, second };
 }
 

@@ -113,7 +113,8 @@ describe('a machine', () => {
       };
       return systemService(parts, { status: async () => healthy });
     };
-    const [a, b] = [gateway('a'), gateway('b')];
+    const a = gateway('a');
+    const b = gateway('b');
     const drain = { act: 'run-level', level: 'draining' } as const;
     await a.act('b', drain, real.by('sam'));
     const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));

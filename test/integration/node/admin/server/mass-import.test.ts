@@ -32,7 +32,8 @@ function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
 }
 
 const partner = (address: string): Uint8Array => {
-  const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 90 * DAY];
+  const notBefore = Date.now() - DAY;
+  const notAfter = Date.now() + 90 * DAY;
   return makeCertificate({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
 };
 

@@ -51,7 +51,8 @@ describe('the message search', () => {
     layouts = [dataLayout(join(root, 'a')), dataLayout(join(root, 'b'))];
     for (const { trace, web } of layouts)
       for (const folder of [trace, web]) mkdirSync(folder, { recursive: true });
-    [here, there] = [layouts[0].trace, layouts[1].trace];
+    here = layouts[0].trace;
+    there = layouts[1].trace;
     await open();
   });
   afterEach(async () => {
@@ -203,7 +204,8 @@ describe('the message search', () => {
   it('judges protection by where each copy went, not by whom the message was addressed to', async () => {
     const verdict = { layers: [{ kind: 'encrypted', technology: 'smime', outcome: 'opened' }] };
     const inbound = { from: 'bob@p.example', verdict };
-    const [archive, home] = [{ 'archive@example.org': 'clear' }, { 'ann@home.example': 'clear' }];
+    const archive = { 'archive@example.org': 'clear' };
+    const home = { 'ann@home.example': 'clear' };
     send(here, 'archived', { 'bob@p.example': 'smime encrypted' }, { copiedTo: archive });
     send(here, 'in-archived', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: archive });
     send(here, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });

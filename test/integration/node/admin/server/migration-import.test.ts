@@ -31,7 +31,8 @@ const zip = (files: Record<string, ReturnType<typeof makeCertificate>>): Promise
 
 async function run(content: ImportContent, bytes: Buffer, look = false, domains = '') {
   const imports = importsService(stage.parts);
-  const [id, by] = [randomUUID(), stage.by('anna')];
+  const id = randomUUID();
+  const by = stage.by('anna');
   await imports.upload({ id, offset: 0, bytes }, by);
   const tables = { passwords: Buffer.alloc(0), domains: Buffer.from(domains) };
   await imports.start({ id, fileName: 'file', content, password: '', look, ...tables }, by);

@@ -64,7 +64,8 @@ describe('with offline operation enabled', () => {
   it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
     await two.cut();
     const from = (await events()).length;
-    const [tina, code] = [two.browser(), codeOf('b')];
+    const tina = two.browser();
+    const code = codeOf('b');
     assert.equal(await tina.signIn('b', 'tina', { code }), 'signed-in');
     await two.restart('b');
     assert.deepEqual([await tina.isIn('b'), await signIn('b', code)], [true, 'wrong-second-step']);

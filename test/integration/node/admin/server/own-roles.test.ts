@@ -66,7 +66,8 @@ describe('a custom role', () => {
   after(() => stage?.stop());
 
   it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
-    const [roles, operators] = [createRolesService(stage.parts), createOperatorsService(stage.parts)];
+    const roles = createRolesService(stage.parts);
+    const operators = createOperatorsService(stage.parts);
     const by = () => stage.by('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
     const may = async (...asked: string[]) => {

@@ -74,7 +74,10 @@ async function twoGateways(t: TestContext) {
     JSON.stringify(await peerRequestTable(queueHandlers(there))(JSON.parse(query))),
   );
   return {
-    ...{ by, advance, quarantine, parts },
+    by,
+    advance,
+    quarantine,
+    parts,
     service: createPreviewService({ ...parts, queue }),
     holdId: hold(buildHoldId(spoolId, ['a'])),
     otherId: hold(buildHoldId(spoolId, ['b'])),
@@ -134,7 +137,8 @@ describe('the preview of a quarantined message', () => {
     await assert.rejects(open(await record(otherId)), REFUSED);
     await assert.rejects(open(await record(holdId, '')), REFUSED);
     await assert.rejects(open(await record(holdId, 'test', 'HeldMailReturned')), REFUSED);
-    const [first, second] = [await record(holdId), await record(holdId)];
+    const first = await record(holdId);
+    const second = await record(holdId);
     const results = await Promise.allSettled([open(first), open(first)]);
     assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     advance(1000);

@@ -51,22 +51,52 @@ const START_MS = monthStartMs(MONTH, ZONE);
 const END_MS = monthStartMs(addMonths(MONTH, 1), ZONE);
 
 const to = (recipient: string, protection: string, more = {}) => ({
-  ...{ recipient, rule: null, reasons: [], end: 'delivered', why: '' },
+  recipient,
+  rule: null,
+  reasons: [],
+  end: 'delivered',
+  why: '',
   copies: [{ queueId: 'q', deliverTo: recipient, protection }],
   ...more,
 });
 const decided = (spoolId: string, recipients: object[], more = {}) => ({
-  ...{ event: 'decided', spoolId, atMs: START_MS, messageId: '', sender: 'anna@example.org', sizeBytes: 1 },
-  ...{ zone: 'inside', position: '1', ruleBookPosition: '1', verdict: NO_PROTECTION, recipients, stages: [] },
+  event: 'decided',
+  spoolId,
+  atMs: START_MS,
+  messageId: '',
+  sender: 'anna@example.org',
+  sizeBytes: 1,
+  zone: 'inside',
+  position: '1',
+  ruleBookPosition: '1',
+  verdict: NO_PROTECTION,
+  recipients,
+  stages: [],
   ...more,
 });
 const sent = (traceId: string, recipient: string, tls: string | null, event = 'delivered') => ({
-  ...{ event, traceId, queueId: 'q', atMs: START_MS, recipients: [recipient], nextHop: 'mx', reply: '', tls },
+  event,
+  traceId,
+  queueId: 'q',
+  atMs: START_MS,
+  recipients: [recipient],
+  nextHop: 'mx',
+  reply: '',
+  tls,
 });
 type Decision = { spoolId: string; atMs: number; recipients: object[] };
 const received = (spoolId: string, tls: string | null) => ({
-  ...{ event: 'received', spoolId, atMs: START_MS, sender: null, recipients: [], sizeBytes: 1 },
-  ...{ zone: 'outside', listener: 'outside', peer: '', helo: '', tls },
+  event: 'received',
+  spoolId,
+  atMs: START_MS,
+  sender: null,
+  recipients: [],
+  sizeBytes: 1,
+  zone: 'outside',
+  listener: 'outside',
+  peer: '',
+  helo: '',
+  tls,
 });
 
 const brief = ({ rows }: MonthlyReport): string[] =>
@@ -115,7 +145,8 @@ async function stage(t: TestContext) {
       close: () => tally.close(),
     };
   }
-  const [first, second] = [await gateway('first'), await gateway('second')];
+  const first = await gateway('first');
+  const second = await gateway('second');
   t.after(() => Promise.all([first.close(), second.close()]).then(real.stop));
   const peer = { isUp: true };
   const deps: EmailDeps = {
@@ -138,7 +169,12 @@ async function stage(t: TestContext) {
   };
   const service = reportsService(deps);
   return {
-    ...{ real, deps, service, first, second, peer },
+    real,
+    deps,
+    service,
+    first,
+    second,
+    peer,
     report: (month = MONTH) => service.monthly({ month, by: 'external' }),
     advanceTo: (atMs: number) => real.advance(atMs - nowMs()),
     /** Takes the emails out of the queue. */
@@ -353,7 +389,9 @@ it('names the time before an older gateway began to count, and a gateway that wa
   const { deps } = await stage(t);
   const nowMs = Date.now();
   const event = (kind: string, node: string, at: number) => ({
-    ...{ kind, schema: 1, payload: Buffer.from(JSON.stringify({ node, name: `name of ${node}`, at })) },
+    kind,
+    schema: 1,
+    payload: Buffer.from(JSON.stringify({ node, name: `name of ${node}`, at })),
   });
   const ledger = {
     read: async () => [{ atMs: nowMs - 90 * DAY_MS }],

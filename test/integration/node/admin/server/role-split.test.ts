@@ -60,15 +60,13 @@ before(async () => {
   token = await tokensService(parts).make({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
   await tokensService(parts).make({ ...request, name: 'metrics', scope: ['metrics'] }, stage.by('carl'));
   const provider = {
-    ...{
-      name: 'Entra',
-      issuer: 'https://id.example',
-      clientId: 'a',
-      secret: '',
-      trust: '',
-      pages: [],
-      scopes: '',
-    },
+    name: 'Entra',
+    issuer: 'https://id.example',
+    clientId: 'a',
+    secret: '',
+    trust: '',
+    pages: [],
+    scopes: '',
     rolesClaim: 'roles',
     roles: [{ value: 'PKI team', role: 'ca-operator' }],
   };

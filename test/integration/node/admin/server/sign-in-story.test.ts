@@ -75,7 +75,9 @@ describe('a session', () => {
   });
 
   it('can be listed and ended only by its operator and by an administrator', async () => {
-    const [otto, other, anna] = [await signedIn('otto'), await signedIn('otto'), await signedIn('anna')];
+    const otto = await signedIn('otto');
+    const other = await signedIn('otto');
+    const anna = await signedIn('anna');
     const own: { id: string; isThis: boolean }[] = await otto.call('b', 'session.list');
     assert.equal(own.length, 2);
     const [{ id: annas }] = await anna.call('b', 'session.list');

@@ -73,7 +73,8 @@ describe('signing in', () => {
   });
 
   it("ends all of an operator's sessions when the password changes, except the one that changed it", async () => {
-    const [here, elsewhere] = [webClient(web.url), webClient(web.url)];
+    const here = webClient(web.url);
+    const elsewhere = webClient(web.url);
     await here.signIn('anna', PASSWORD);
     await elsewhere.signIn('anna', PASSWORD);
     const next = 'a new sentence of mine';

@@ -122,7 +122,8 @@ describe('an operator who is disabled at the provider', () => {
   for (const vendor of ['entra', 'google', 'okta', 'adfs'] as const) {
     it(`loses sessions and tokens on every gateway within 15 minutes (${vendor})`, async () => {
       await use(vendor);
-      const [nora, colleague] = [await signedIn(), await signedIn()];
+      const nora = await signedIn();
+      const colleague = await signedIn();
       await pass(CHECK_INTERVAL_MS);
       assert.equal(provider.refreshes, 2, 'once per cluster');
       assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [true, 200]);
@@ -163,7 +164,8 @@ describe('an operator who is disabled at the provider', () => {
 describe('account checks', () => {
   it('follow the roles claim, and end access when no role is left', async () => {
     await use('entra');
-    const [nora, otto] = [await signedIn(), await signedIn()];
+    const nora = await signedIn();
+    const otto = await signedIn();
     assert.equal(provider.lastRequest.get('prompt'), null, 'Entra ID is not asked for consent');
     nora.setClaims({ groups: ['audit'] });
     await pass(CHECK_INTERVAL_MS);
@@ -329,7 +331,8 @@ describe('re-authentication', () => {
   });
 
   it('replaces the token, and is needed to end a session', async () => {
-    const [anna, other] = [two.browser(), two.browser()];
+    const anna = two.browser();
+    const other = two.browser();
     await other.signIn('a', 'anna');
     const [{ id }] = (await other.call('a', 'session.list')).filter((row: { isThis: boolean }) => row.isThis);
     await anna.signIn('a', 'anna');
@@ -352,7 +355,9 @@ describe('re-authentication', () => {
 describe('a password reset', () => {
   it("revokes and lists that operator's tokens", async () => {
     await two.add('rita', 'administrator');
-    const [hers, annas, anna] = [await tokenOf('rita'), await tokenOf('anna'), two.browser()];
+    const hers = await tokenOf('rita');
+    const annas = await tokenOf('anna');
+    const anna = two.browser();
     await anna.signIn('a', 'anna');
     assert.equal(await hers.status(), 200);
     const { revokedTokens } = await anna.call('a', 'operators.resetPassword', {

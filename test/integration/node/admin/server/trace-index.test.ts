@@ -133,7 +133,8 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ rule: 'outgo', state: 'held' }), [QUARANTINED_ID]);
     assert.deepEqual(await found({ server: 'mx.liberty.example' }), [MAIL_ID]);
     assert.deepEqual(await found({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
-    const [first, second] = [journals.receive[0]?.atMs ?? 0, journals.receive[1]?.atMs ?? 0];
+    const first = journals.receive[0]?.atMs ?? 0;
+    const second = journals.receive[1]?.atMs ?? 0;
     assert.deepEqual(await found({ sinceMs: second, search: '@example.org' }), [WAITING_ID, QUARANTINED_ID]);
     assert.deepEqual(await found({ sinceMs: first, untilMs: first }), [MAIL_ID]);
   });
@@ -161,7 +162,8 @@ describe('the trace index', () => {
 
   it('pages through the intersection of several filters, each message once', async () => {
     const lines = Array.from({ length: 400 }, (_, n) => {
-      const [from, to] = [`p${n % 3}@example.org`, `q${n % 5}@partner.example`];
+      const from = `p${n % 3}@example.org`;
+      const to = `q${n % 5}@partner.example`;
       const record = {
         ...journals.receive[0],
         spoolId: `new-${n}`,

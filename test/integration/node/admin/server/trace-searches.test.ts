@@ -53,7 +53,8 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
 describe('a search of traces', () => {
   it('is recorded with its operator and filters, once an hour however often it is paged or refreshed', async (t) => {
     const { state, mailsOf, recorded } = await stage(t);
-    const [anna, ben] = [mailsOf('anna'), mailsOf('ben')];
+    const anna = mailsOf('anna');
+    const ben = mailsOf('ben');
     const filters = { address: 'eva@example.org', search: 'two\nwords', sinceMs: Date.UTC(2026, 0, 2) };
     await Promise.all([anna.list(filters), anna.list(filters)]);
     await anna.list({ ...filters, before: 'next page', limit: 100, sinceMs: filters.sinceMs + 5_000 });

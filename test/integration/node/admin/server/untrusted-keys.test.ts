@@ -36,7 +36,8 @@ describe('an external CA', () => {
   const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
 
   it('is not trusted merely by being imported, and the import says so', async () => {
-    const [top, next] = [await take(root.certificate.der), await take(below.certificate.der)];
+    const top = await take(root.certificate.der);
+    const next = await take(below.certificate.der);
     const again = await take(root.certificate.der);
     for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
     assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [false, false]);

@@ -15,8 +15,10 @@ import { type RealParts, realParts } from '#test/support/node/admin/server/real-
 const mia = 'mia@client.example';
 const ALL = { search: '', state: null, page: 0, pageRows: 25 };
 const TOKEN = formatPairingToken({
-  ...{ host: 'mail.example.org', port: 8446 },
-  ...{ fingerprint: 'ab'.repeat(32), secret: 'A'.repeat(43) },
+  host: 'mail.example.org',
+  port: 8446,
+  fingerprint: 'ab'.repeat(32),
+  secret: 'A'.repeat(43),
 });
 
 describe('webmail administration', () => {

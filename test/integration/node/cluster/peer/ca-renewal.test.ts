@@ -43,13 +43,17 @@ const asked = async (client: PeerClient, path = '/me'): Promise<number> =>
 const both = (tls: PeerTls): PeerTls => ({ ...tls, ca: old.pem + next.pem });
 
 before(async () => {
-  [old, next] = [await scratchAuthority(), await scratchAuthority()];
+  old = await scratchAuthority();
+  next = await scratchAuthority();
   const shown = await old.tlsOf(FIRST, ['127.0.0.1']);
   firsts = { old: shown, next: await next.tlsOf(FIRST, ['127.0.0.1'], shown.key) }; // A gateway keeps its key.
   seconds = { old: await old.tlsOf(SECOND), next: await next.tlsOf(SECOND) };
   serverTls = firsts.old;
   server = await startPeerServer({
-    ...{ address: '127.0.0.1', port: 0, routes: [whoAmI, open], log: pino({ level: 'silent' }) },
+    address: '127.0.0.1',
+    port: 0,
+    routes: [whoAmI, open],
+    log: pino({ level: 'silent' }),
     tls: () => serverTls,
     formerCertificates: () => former,
     isMember: (node) => node === SECOND,

@@ -175,8 +175,13 @@ describe('closing while the line is cut', () => {
   /** A server, and a client whose connections to it go silent at `cut`, like a pulled cable. */
   async function line(t: TestContext) {
     const target = await startPeerServer({
-      ...{ address: '127.0.0.1', port: 0, tls: () => serverTls, formerCertificates: () => former },
-      ...{ routes: [echo], isMember: () => true, log: pino({ level: 'silent' }) },
+      address: '127.0.0.1',
+      port: 0,
+      tls: () => serverTls,
+      formerCertificates: () => former,
+      routes: [echo],
+      isMember: () => true,
+      log: pino({ level: 'silent' }),
     });
     const sockets: Socket[] = [];
     let isCut = false;
@@ -196,7 +201,8 @@ describe('closing while the line is cut', () => {
       return target.close();
     });
     return {
-      ...{ target, client },
+      target,
+      client,
       request: () => client.request(NODE, { method: 'PUT', path: '/echo', timeoutMs: 20_000 }),
       cut() {
         isCut = true;

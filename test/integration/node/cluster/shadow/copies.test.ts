@@ -50,7 +50,8 @@ describe('a message with a copy', () => {
     cluster = await FakeCluster.of(['a', 'b', 'c']);
     const a = cluster.at('a');
     for (const size of [10, 3_000_000]) {
-      const [id, octets] = [mailOf('a'), randomBytes(size)];
+      const id = mailOf('a');
+      const octets = randomBytes(size);
       assert.equal(await a.accept(id, octets), true);
       const holder = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
         copies(gateway).includes(sgf(id)),
@@ -70,7 +71,8 @@ describe('a message with a copy', () => {
 
   it('loses the copy when everything derived from it has been delivered', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('mail'));
     const queueId = await decide(a, id, 'x@example.com');
@@ -85,8 +87,10 @@ describe('a message with a copy', () => {
 
   it('is adopted by its holder when the owner is lost, without the recipients who already have it', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
-    const [whole, partly] = [mailOf('a'), mailOf('a')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
+    const whole = mailOf('a');
+    const partly = mailOf('a');
     await a.accept(whole, Buffer.from('whole'));
     await a.accept(partly, Buffer.from('partly'));
     const queueId = await decide(a, partly, 'x@example.com', 'y@example.com');
@@ -208,8 +212,11 @@ describe('a holder that was offline', () => {
 describe('a gateway that comes back', () => {
   it('drops the messages that another has adopted, and continues with the rest under a new epoch', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
-    const [adopted, queued, alone] = [mailOf('a'), mailOf('a'), mailOf('a')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
+    const adopted = mailOf('a');
+    const queued = mailOf('a');
+    const alone = mailOf('a');
     await a.accept(adopted, Buffer.from('adopted'));
     await a.accept(queued, Buffer.from('queued'));
     const queueId = await decide(a, queued, 'x@example.com');
@@ -235,7 +242,8 @@ describe('a gateway that comes back', () => {
 
   it('cannot store copies under its old epoch', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
     const adopted = mailOf('a');
     await a.accept(adopted, Buffer.from('mail'));
     cluster.cutOff('a');
@@ -254,7 +262,8 @@ describe('a gateway that comes back', () => {
 describe('a gateway that is cut off from etcd', () => {
   it('continues while the holder of its copies promises not to adopt them, and is not taken over', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('mail'));
     cluster.lapse('a');

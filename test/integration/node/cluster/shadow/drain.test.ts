@@ -81,7 +81,8 @@ const accepting = ({ layout }: FakeGateway): boolean | undefined =>
 describe('a draining gateway', () => {
   it('accepts no mail, hands over its messages, and resumes normal operation if the drain is cancelled', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
     const id = mailOf('a');
     assert.ok(await a.accept(id, Buffer.from('sealed')));
     await quarantine(a, id);
@@ -99,8 +100,10 @@ describe('a draining gateway', () => {
 
   it('does not hand over a message that was just delivered, and is not empty while another gateway considers it pending', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
-    const [delivered, waits] = [mailOf('a'), mailOf('a')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
+    const delivered = mailOf('a');
+    const waits = mailOf('a');
     for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, waits);
     // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
@@ -188,7 +191,8 @@ describe('a draining gateway', () => {
 
   it('leaves a message alone if its handover got no response, and asks again', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
-    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const a = cluster.at('a');
+    const b = cluster.at('b');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, id);

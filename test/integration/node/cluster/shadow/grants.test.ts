@@ -65,7 +65,8 @@ function claimant(t: TestContext): {
 describe('a gateway that has taken over another one', () => {
   it('keeps a copy that it has recorded as adopted, although the owner asked to discard it', async (t) => {
     const { store, notes, ask } = claimant(t);
-    const [id, other] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
+    const id = newSpoolId('a', 1, Date.now());
+    const other = newSpoolId('a', 1, Date.now());
     for (const spoolId of [id, other])
       await store.put('a', 1, spoolId, Readable.from([Buffer.from('mail')]), 4);
     await notes.recordAdopted([id], 2, 'c');

@@ -15,7 +15,9 @@ import { findOwners } from '#test/support/cluster/two-copies.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
 const AFTER_MS = 4000;
-const [QUARANTINED, LATER, LATER_TOO] = ['held@a.example', 'later@a.example', 'later@b.example'];
+const QUARANTINED = 'held@a.example';
+const LATER = 'later@a.example';
+const LATER_TOO = 'later@b.example';
 
 async function pairOf(
   t: TestContext,
@@ -75,11 +77,9 @@ async function finish(
 describe('the standby of a pair', { concurrency: true }, () => {
   it('takes over after the stated time, also across its own restart, and the voter learns of it first', async (t) => {
     const world = await pairOf(t, AFTER_MS);
-    const [quarantined, later, sent] = [
-      await world.accept('a', QUARANTINED),
-      await world.accept('a', LATER),
-      await world.accept('a', LATER),
-    ] as const;
+    const quarantined = await world.accept('a', QUARANTINED);
+    const later = await world.accept('a', LATER);
+    const sent = await world.accept('a', LATER);
     const diedMs = Date.now();
     await voterDies(world);
     await world.until(() => standbyOf(world).takeover?.outlook === 'due', 'no outlook');
@@ -166,7 +166,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
   it('takes over in a cut only what was waiting when it began', async (t) => {
     const world = await pairOf(t, AFTER_MS);
     const { cluster } = world;
-    const [waiting, sent] = [await world.accept('a', LATER), await world.accept('a', LATER)];
+    const waiting = await world.accept('a', LATER);
+    const sent = await world.accept('a', LATER);
     await finish(world, 'a', sent, 0, LATER);
     world.waiting.delete(sent);
     await world.until(() => standbyOf(world).held === 1, 'not discarded');
@@ -200,7 +201,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
 
   it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {
     const world = await pairOf(t, AFTER_MS);
-    const [kept, sent] = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
+    const kept = await world.accept('a', QUARANTINED);
+    const sent = await world.accept('a', LATER);
     const { layout } = world.cluster.at('a');
     await voterDies(world);
     await untilOn(world, 'b', [kept, sent]);

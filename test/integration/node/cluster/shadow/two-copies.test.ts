@@ -29,12 +29,10 @@ import { WaitingWorld } from './waiting-world.ts';
 
 const { SEALGATE_SEED, SEALGATE_STEPS = '10' } = process.env;
 const SEEDS = SEALGATE_SEED ? [Number(SEALGATE_SEED)] : [1, 2, 3, 4];
-const [QUARANTINED, QUARANTINED_TOO, LATER, NOW] = [
-  'held@a.example',
-  'held@b.example',
-  'later@a.example',
-  'now@a.example',
-];
+const QUARANTINED = 'held@a.example';
+const QUARANTINED_TOO = 'held@b.example';
+const LATER = 'later@a.example';
+const NOW = 'now@a.example';
 
 async function worldOf(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
   const world = await WaitingWorld.of(names);
@@ -83,7 +81,8 @@ describe('waiting messages', { concurrency: true }, () => {
   it('are copied from the quarantined file if they predate the cluster, or else are reported', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     await world.stop('b');
-    const [quarantined, deferred] = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
+    const quarantined = await world.accept('a', QUARANTINED);
+    const deferred = await world.accept('a', LATER);
     for (const id of [quarantined, deferred])
       rmSync(join(world.cluster.at('a').layout.spoolKept, `${id}.sgf`));
     await world.restart('a');
@@ -110,7 +109,8 @@ describe('waiting messages', { concurrency: true }, () => {
 
   it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
     const world = await worldOf(t, 'a', 'b');
-    const [stopped, other] = [await world.accept('a', LATER), await world.accept('a', LATER)];
+    const stopped = await world.accept('a', LATER);
+    const other = await world.accept('a', LATER);
     const queueId = buildQueueId(stopped, 0, [LATER]);
     submitQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
     const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');

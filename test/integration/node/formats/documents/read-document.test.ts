@@ -46,15 +46,26 @@ describe('from LibreOffice', () => {
   for (const extension of ['odt', 'fodt', 'docx', 'doc', 'rtf'])
     it(`reads every part of a letter as .${extension}`, () =>
       assertReads(fixture(`letter.${extension}`), [
-        ...[SPLIT, IBAN, 'Name\tWard', 'Jansen\tNorth', 'was deleted', 'in the header', 'in the footer'],
-        ...['in a comment', 'in a footnote', 'in a text box'],
+        SPLIT,
+        IBAN,
+        'Name\tWard',
+        'Jansen\tNorth',
+        'was deleted',
+        'in the header',
+        'in the footer',
+        'in a comment',
+        'in a footnote',
+        'in a text box',
       ]));
 
   for (const extension of ['ods', 'xlsx', 'xls'])
     it(`keeps the columns, leading zeros and long numbers of .${extension}`, () =>
       assertReads(fixture(`patients.${extension}`), [
-        ...['Name\tWard\tNumber\tAccount\n', `Łukasz\t\t012345672\t${IBAN}\n`, '123456789012345'],
-        ...['in a comment', 'on another sheet'],
+        'Name\tWard\tNumber\tAccount\n',
+        `Łukasz\t\t012345672\t${IBAN}\n`,
+        '123456789012345',
+        'in a comment',
+        'on another sheet',
       ]));
 
   for (const extension of ['odp', 'pptx', 'ppt'])
@@ -130,7 +141,10 @@ describe('from other generators', () => {
   it('writes numbers in full, and reads what is outside the cells', () =>
     assertReads(made('numbers.xlsx'), [
       '4111111111111111\t12340000000000000\t0.3\t078-05-1120\n',
-      ...['in a comment', 'in the header', 'in a text box', 'on a hidden sheet'],
+      'in a comment',
+      'in the header',
+      'in a text box',
+      'on a hidden sheet',
     ]));
 
   it('reads strings that continue in the next record of an .xls file', () => {

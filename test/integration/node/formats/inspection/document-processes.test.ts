@@ -167,8 +167,14 @@ describe('a document process', () => {
     return processes;
   }
   const request = (act: string, more: Partial<DocumentRequest> = {}): DocumentRequest => ({
-    ...{ task: { do: 'text', charactersMax: 1000 }, bytes: Buffer.from(act), isText: false, depth: 0 },
-    ...{ limits: createMessageLimits(), timeoutMs: 60_000, waitMs: 60_000, ...more },
+    task: { do: 'text', charactersMax: 1000 },
+    bytes: Buffer.from(act),
+    isText: false,
+    depth: 0,
+    limits: createMessageLimits(),
+    timeoutMs: 60_000,
+    waitMs: 60_000,
+    ...more,
   });
 
   it('has no files, environment, child processes or threads', async (t) => {
@@ -179,8 +185,12 @@ describe('a document process', () => {
     for (const path of [folder, token]) chmodSync(path, 0o777);
     const denied = 'ERR_ACCESS_DENIED';
     assert.deepEqual(JSON.parse((await started(t).read(request(`rights ${token}`))).text!), {
-      ...{ read: denied, write: denied, spawn: denied, thread: denied },
-      ...{ compile: 'EvalError', environment: [] },
+      read: denied,
+      write: denied,
+      spawn: denied,
+      thread: denied,
+      compile: 'EvalError',
+      environment: [],
     });
   });
 

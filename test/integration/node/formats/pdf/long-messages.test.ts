@@ -85,16 +85,19 @@ describe('chunks of a message', () => {
     return '';
   };
   const cell = (children: Block[]) => ({
-    ...{ children, style: PLAIN_BOX, columns: 1, rows: 1, isHeader: false, align: 'top' as const },
+    children,
+    style: PLAIN_BOX,
+    columns: 1,
+    rows: 1,
+    isHeader: false,
+    align: 'top' as const,
   });
   const table = (rows: Block[][]): Block => ({
-    ...{
-      kind: 'table',
-      isData: false,
-      style: { ...PLAIN_BOX, background: [0, 0, 0] },
-      spacing: 0,
-      direction: 'ltr',
-    },
+    kind: 'table',
+    isData: false,
+    style: { ...PLAIN_BOX, background: [0, 0, 0] },
+    spacing: 0,
+    direction: 'ltr',
     rows: rows.map((children) => ({ cells: [cell(children)], background: null })),
   });
 

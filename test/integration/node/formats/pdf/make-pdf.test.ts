@@ -130,28 +130,26 @@ describe('the PDF of a message', () => {
       const pdf = renderPdf(MAIL, { algorithm, password: 'Wolke-Anker-7', attachOriginal: true });
       const octets = pdf.toString('latin1');
       const words = [
-        ...[
-          'Kilimanjaro',
-          'Samarkand',
-          'Zanzibar',
-          'Timbuktu',
-          'scan.png',
-          'ada@clinic',
-          'bo@partner',
-          'Ada Sender',
-        ],
-        ...[
-          'reply.clinic',
-          'token-1',
-          'Lake Clinic',
-          'application',
-          'image/png',
-          'message',
-          'Filespec',
-          'StructElem',
-          'noto',
-        ],
-        ...['/URI', '/Outlines', 'Wolke'],
+        'Kilimanjaro',
+        'Samarkand',
+        'Zanzibar',
+        'Timbuktu',
+        'scan.png',
+        'ada@clinic',
+        'bo@partner',
+        'Ada Sender',
+        'reply.clinic',
+        'token-1',
+        'Lake Clinic',
+        'application',
+        'image/png',
+        'message',
+        'Filespec',
+        'StructElem',
+        'noto',
+        '/URI',
+        '/Outlines',
+        'Wolke',
       ];
       for (const word of words) {
         const utf16 = Buffer.from(word, 'utf16le').swap16();
@@ -167,7 +165,8 @@ describe('the PDF of a message', () => {
   });
 
   it('differs each time: no key, IV or identifier is reused', () => {
-    const [first, second] = [renderPdf(MAIL), renderPdf(MAIL)];
+    const first = renderPdf(MAIL);
+    const second = renderPdf(MAIL);
     const entries = (pdf: Buffer) =>
       [...pdf.toString('latin1').matchAll(/\/(?:O|U|OE|UE|Perms) (<[0-9a-f]+>)/g)].map((m) => m[1]);
     assert.equal(entries(first).length, 5);

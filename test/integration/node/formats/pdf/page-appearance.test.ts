@@ -19,7 +19,9 @@ function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }
     const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
     return [...out.matchAll(/<word xMin="([\d.]+)" yMin="([\d.]+)"[^>]*>([^<]*)</g)].map(
       ([, x, y, word]) => ({
-        ...{ word: word!, x: Number(x), y: Number(y) },
+        word: word!,
+        x: Number(x),
+        y: Number(y),
       }),
     );
   });

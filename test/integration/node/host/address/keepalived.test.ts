@@ -20,7 +20,8 @@ import { until } from '#test/support/gateway/until.ts';
 import { subnet } from '#test/support/subnet.ts';
 
 /** The IPv4 prefix is longer than the machines' own, so that its route would win. */
-const [V4, V6] = ['192.0.2.10/25', '2001:db8::10/64'];
+const V4 = '192.0.2.10/25';
+const V6 = '2001:db8::10/64';
 const WAIT_MS = 30_000;
 const STAND_IN = `const [name, mark] = process.argv.slice(1);
 require('node:http').createServer(({ url }, response) =>
@@ -49,7 +50,11 @@ function gateway(name: string, number: number, priority: number, asUser: readonl
     run(...asUser, process.execPath, 'node/main.ts', 'cluster', 'serve-address', '--folder', folder);
   const health = { address: '127.0.0.1', port: 8081 };
   const self = {
-    ...{ name, machine, folder, run, startHelper },
+    name,
+    machine,
+    folder,
+    run,
+    startHelper,
     socket: join(folder, 'address.sock'),
     server: run(process.execPath, '-e', STAND_IN, name, mark),
     helper: startHelper(),
@@ -82,8 +87,12 @@ const first = gateway('one', 1, 150);
 /** Without root, as in the Debian package. Reading any file lets it load the sources, wherever they are. */
 const CAPABILITIES = '+net_admin,+net_raw,+dac_read_search';
 const second = gateway('two', 2, 100, [
-  ...['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'],
-  ...[`--inh-caps=${CAPABILITIES}`, `--ambient-caps=${CAPABILITIES}`],
+  'setpriv',
+  '--reuid=nobody',
+  '--regid=nogroup',
+  '--clear-groups',
+  `--inh-caps=${CAPABILITIES}`,
+  `--ambient-caps=${CAPABILITIES}`,
 ]);
 type Gateway = typeof first;
 

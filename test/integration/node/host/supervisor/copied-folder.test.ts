@@ -11,7 +11,8 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'sealgate-owner-'));
 after(() => rmSync(parent, { recursive: true, force: true }));
-const [original, copy] = [join(parent, 'data'), join(parent, 'restored')];
+const original = join(parent, 'data');
+const copy = join(parent, 'restored');
 
 /** A folder on which a gateway has run and exited. */
 function owned(root: string): string {

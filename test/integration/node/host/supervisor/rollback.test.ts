@@ -14,7 +14,8 @@ import { createIpcClient } from '#node/platform/ipc/client.ts';
 
 it('restores the shared settings without following a symbolic link', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'sealgate-rollback-'));
-  const [layout, settings] = [dataLayout(data), settingsSchema.parse({ data })];
+  const layout = dataLayout(data);
+  const settings = settingsSchema.parse({ data });
   for (const folder of [layout.levels, dirname(layout.supervisorSocket)])
     mkdirSync(folder, { recursive: true });
   const other = join(data, 'other');

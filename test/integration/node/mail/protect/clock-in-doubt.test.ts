@@ -28,11 +28,9 @@ for (const event of recorded({ anchor: sha256, event: { type: 'TrustAnchorAdded'
 
 const nowMs = (): number => now;
 const handle = createRequestHandler({
-  ...{
-    models,
-    nowMs,
-    validator: createCertificateValidator(models, localValidation(nowMs, new Map()), nowMs),
-  },
+  models,
+  nowMs,
+  validator: createCertificateValidator(models, localValidation(nowMs, new Map()), nowMs),
   clock: { doubt: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
 } as unknown as HandlerPorts);
 

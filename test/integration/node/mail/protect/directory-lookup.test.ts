@@ -54,7 +54,9 @@ interface Stage {
 function stage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
   const settings = directorySchema.parse({
     name: 'office',
-    ...{ servers, base, peopleFilter: userFilter },
+    servers,
+    base,
+    peopleFilter: userFilter,
     user: { dn: LDAP_ADMIN.dn, password: 'sealed' },
     columns: ['roomNumber'],
     lookup: { partners: ['partner.example'], ...lookup },

@@ -69,19 +69,28 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
     {
       password: null,
       answer: {
-        ...{ kind: 'ready', senderLanguage: 'en', partnerLanguage: 'en', servers: ['dmz'], stream: '' },
-        ...{ password: 1, isNew: true, isRenewed: false, isChosen: false, sharedBy: 'alice@example.org' },
-        ...{ delivery: 'sender', url: 'https://mail.example.org/', keepDays: 90, announceAtMs: null },
+        kind: 'ready',
+        senderLanguage: 'en',
+        partnerLanguage: 'en',
+        servers: ['dmz'],
+        stream: '',
+        password: 1,
+        isNew: true,
+        isRenewed: false,
+        isChosen: false,
+        sharedBy: 'alice@example.org',
+        delivery: 'sender',
+        url: 'https://mail.example.org/',
+        keepDays: 90,
+        announceAtMs: null,
         record: {
-          ...{
-            v: 1,
-            mailbox: '0'.repeat(32),
-            series: 1,
-            lock: null,
-            language: 'en',
-            isClosed: false,
-            changes: 1,
-          },
+          v: 1,
+          mailbox: '0'.repeat(32),
+          series: 1,
+          lock: null,
+          language: 'en',
+          isClosed: false,
+          changes: 1,
           publicKey: Buffer.from(newBoxKey().publicKey).toString('base64url'),
         },
       },
@@ -304,7 +313,8 @@ describe('a message that has come back after TLS failed', () => {
     } as unknown as Random;
     const queued = async (tls: Random['tls']): Promise<QueueCopy[]> =>
       (await queuedOf({ ...given, tls }, folder.layout)).filter(({ header }) => header.kind !== 'notice');
-    const [first, second] = [await queued('dane'), await queued('failed')];
+    const first = await queued('dane');
+    const second = await queued('failed');
     assert.deepEqual(
       first.map(({ header }) => header.envelope.recipients.length),
       [3],

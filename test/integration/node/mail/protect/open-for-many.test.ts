@@ -65,7 +65,8 @@ async function openedFor(
 
 describe('a message that is encrypted to a domain key', () => {
   it('is decrypted once for all who have that key, and stays encrypted for the others', async () => {
-    const [domain, other] = [users.person('p-256'), users.person('x25519')];
+    const domain = users.person('p-256');
+    const other = users.person('x25519');
     const recipient = {
       certificate: domain.certificate,
       transport: 'rsa-pkcs1',

@@ -78,7 +78,8 @@ describe('an S/MIME signature from an unknown CA', () => {
     it(`is NOT valid once the certificate "${name}" is distrusted`, async () => {
       const der = authority.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
       const facts = toCertificateFacts(readCertificate(der), null);
-      const [certificate, at] = [facts.sha256, Date.now()];
+      const certificate = facts.sha256;
+      const at = Date.now();
       const history = recorded(
         { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at } },
         { certificate, event: { type: 'CertificateDistrusted', at } },

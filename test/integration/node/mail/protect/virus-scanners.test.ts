@@ -81,8 +81,11 @@ async function connectTo(t: TestContext, ...rows: object[]) {
     return server.close();
   });
   const envelope = {
-    ...{ sender: 'bob@partner.example', recipients: ['jörg@example.org'] },
-    ...{ peerAddress: '192.0.2.1', helo: 'mx.partner.example', isInside: false },
+    sender: 'bob@partner.example',
+    recipients: ['jörg@example.org'],
+    peerAddress: '192.0.2.1',
+    helo: 'mx.partner.example',
+    isInside: false,
   };
   async function scan(entity: string) {
     const mail = parseContent(toOctets(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));

@@ -83,8 +83,16 @@ before(async () => {
       : { kind: 'refused', detail: 'not now' };
   };
   ports = {
-    ...{ models, keys, pdfKeys, node: 'gateway-1', nowMs: () => nowMs, log: pino({ level: 'silent' }) },
-    ...{ layout: gateway.layout, hostname: 'gateway.example.org', feed: { reached: feed }, fetch: { post } },
+    models,
+    keys,
+    pdfKeys,
+    node: 'gateway-1',
+    nowMs: () => nowMs,
+    log: pino({ level: 'silent' }),
+    layout: gateway.layout,
+    hostname: 'gateway.example.org',
+    feed: { reached: feed },
+    fetch: { post },
     ledger: {
       readStream: ledger.readStream,
       append: async (...given) => {
@@ -181,7 +189,8 @@ describe('an external user who is to choose a password', () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     assert.equal((await retry()).kind, 'waits');
     await setPolicy({});
-    const [first, second] = [await retry(), await retry()];
+    const first = await retry();
+    const second = await retry();
     assert.ok(first.kind === 'ready' && first.isNew && second.kind === 'ready');
     assert.equal(second.password, first.password);
   });
@@ -220,7 +229,8 @@ describe('while the log is read-only', () => {
     await setPolicy({});
     await ask('known@client.example');
     cutOff = true;
-    const [known, unknown] = [await ask('known@client.example'), await ask('new@client.example')];
+    const known = await ask('known@client.example');
+    const unknown = await ask('new@client.example');
     cutOff = false;
     assert.equal(known.kind, 'ready');
     assert.ok(unknown.kind === 'waits' && unknown.why === 'quorum');
@@ -261,7 +271,8 @@ describe('an external user to whom two organisations write', () => {
   });
 
   it("keeps one's password when the other resets its own, and one's closed account when the other writes", async () => {
-    const [eva, tom] = ['eva.both@client.example', 'tom.both@client.example'];
+    const eva = 'eva.both@client.example';
+    const tom = 'tom.both@client.example';
     for (const recipient of [eva, tom]) await ask(recipient);
     await ask(eva, false, clerk);
     await ask(eva, true, clerk);

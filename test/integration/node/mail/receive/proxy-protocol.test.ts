@@ -14,7 +14,9 @@ import { spoolFolder } from '#test/support/node/mail/receive/running-receive.ts'
 import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 import { PROXY_LOCAL, proxyV1, proxyV2 } from '#test/support/proxy-header.ts';
 
-const [BALANCER, MAIL_SERVER, STRANGER] = ['127.0.0.2', '127.0.0.3', '127.0.1.9'];
+const BALANCER = '127.0.0.2';
+const MAIL_SERVER = '127.0.0.3';
+const STRANGER = '127.0.1.9';
 const WITHOUT_CLIENT = [PROXY_LOCAL, 'PROXY UNKNOWN\r\n', proxyV1(BALANCER), proxyV1(`::ffff:${BALANCER}`)];
 
 async function started(t: TestContext, rules: object[] = []) {
@@ -22,7 +24,8 @@ async function started(t: TestContext, rules: object[] = []) {
   const { layout } = folder;
   writeFileSync(layout.receiveConnectionRules, JSON.stringify({ v: 1, rules, limits: {} }));
   const [inside, outside, plain, tls] = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
-  const [proxyProtocol, peers] = [[BALANCER], ['127.0.0.0/24']];
+  const proxyProtocol = [BALANCER];
+  const peers = ['127.0.0.0/24'];
   const settings = settingsSchema.parse({
     receive: {
       ...selfSigned(folder.root),

@@ -227,8 +227,14 @@ describe('the host that verifies a recipient', () => {
     t.after(() => cloud.close());
     t.after(() => authority.remove());
     const server = {
-      ...{ name: 'tenant', kind: 'exchange-online', domains: ['ours.example'], tenantId: null },
-      ...{ ranges: [], unverified: [], proofs: [], mailboxHost: { host: 'localhost', port: cloud.port } },
+      name: 'tenant',
+      kind: 'exchange-online',
+      domains: ['ours.example'],
+      tenantId: null,
+      ranges: [],
+      unverified: [],
+      proofs: [],
+      mailboxHost: { host: 'localhost', port: cloud.port },
     };
     writeFileSync(gateway.layout.receiveCloud, JSON.stringify({ v: 1, servers: [server] }));
     await rejectsUnknown(gateway);

@@ -87,7 +87,8 @@ describe('a sender that is killed under load', () => {
     assert.equal(arrivals.size, MAILS, `lost mails, seed ${seed}`);
     for (const [id, times] of arrivals) {
       if (times.length === 1) continue;
-      const [first, last] = [times[0] as number, times.at(-1) as number];
+      const first = times[0] as number;
+      const last = times.at(-1) as number;
       const excuse = killedAt.some(
         (at) => first >= at - UNMARKED_MS && first <= at + UNMARKED_MS && last > at,
       );

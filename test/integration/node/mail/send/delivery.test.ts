@@ -63,7 +63,9 @@ describe('a queued message', () => {
   });
 
   it('uses the first matching row of the mailer table', async () => {
-    const [exact, below, rest] = [await hopWith(), await hopWith(), await hopWith()];
+    const exact = await hopWith();
+    const below = await hopWith();
+    const rest = await hopWith();
     send = await runningSend([
       routeTo(exact.port, 'one.example'),
       routeTo(below.port, '.one.example'),
@@ -285,7 +287,16 @@ describe('reports', () => {
 const SIGNED = [
   'Subject: x',
   'Content-Type: multipart/signed; boundary=b',
-  ...['', '--b', '', '\u00e4', '--b', 'Content-Type: application/pkcs7-signature', '', 'x', '--b--', ''],
+  '',
+  '--b',
+  '',
+  '\u00e4',
+  '--b',
+  'Content-Type: application/pkcs7-signature',
+  '',
+  'x',
+  '--b--',
+  '',
 ].join('\r\n');
 
 describe('a next hop that cannot accept a message', () => {

@@ -44,7 +44,8 @@ describe('bad next hops', () => {
   ];
   for (const [what, script] of bad) {
     it(`delay nobody else: ${what}`, async () => {
-      const [slow, good] = [await hopWith(script), await hopWith()];
+      const slow = await hopWith(script);
+      const good = await hopWith();
       send = await runningSend([routeTo(slow.port, 'slow.example'), routeTo(good.port)], {
         idleTimeoutMs: 60_000,
       });

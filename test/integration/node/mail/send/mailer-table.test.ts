@@ -68,7 +68,8 @@ describe('a row of the mailer table', () => {
   });
 
   it('lists further hosts, which get the mail while the first is down', async () => {
-    const [first, second] = [await hopWith(), await hopWith()];
+    const first = await hopWith();
+    const second = await hopWith();
     await first.close();
     const running = await start([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
     await running.queue();
@@ -78,8 +79,10 @@ describe('a row of the mailer table', () => {
 
   it('shares the load among them', async () => {
     const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
-    const [first, second] = [await hopWith(busy), await hopWith(busy)];
-    const [firstPort, secondPort] = [first.port, second.port];
+    const first = await hopWith(busy);
+    const second = await hopWith(busy);
+    const firstPort = first.port;
+    const secondPort = second.port;
     const row = {
       ...routeTo(firstPort),
       otherHosts: [`127.0.0.1:${secondPort}`],
@@ -119,7 +122,8 @@ describe('a row of the mailer table', () => {
 
 describe('a destination with limits', () => {
   it('gets no more messages per minute than its row allows, without delaying others', async () => {
-    const [slow, quick] = [await hopWith(), await hopWith()];
+    const slow = await hopWith();
+    const quick = await hopWith();
     const rows = [{ ...routeTo(slow.port, 'slow.example'), mailsPerMinute: 60 }, routeTo(quick.port)];
     const running = await start(rows);
     for (let n = 0; n < 10; n++) await running.queue({ recipients: [`${n}@slow.example`] });

@@ -66,7 +66,8 @@ describe('a server that defers', () => {
   });
 
   it('still gets the following messages first, and each recipient gets one copy', async () => {
-    const [first, second] = [await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full')), await hopWith()];
+    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await hopWith();
     send = await runningSend([{ ...both(first, second), connectionsMax: 1 }]);
     for (let n = 0; n < 10; n++) await send.queue({ recipients: ['full@o.example', `r${n}@o.example`] });
     await empty(send);
@@ -108,7 +109,8 @@ describe('a server that defers', () => {
   });
 
   it('keeps its reply in the queue, and its other mail, when the next server is down', async () => {
-    const [first, second] = [await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full')), await hopWith()];
+    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await hopWith();
     await second.close();
     send = await runningSend([both(first, second)]);
     await send.queue({ recipients: ['full@o.example'] });
@@ -125,7 +127,8 @@ describe('a server that defers', () => {
       await soon(() => greylisting.lines.includes('RSET'), 'the other recipient is deferred');
       return '452 4.3.1 Insufficient system storage';
     };
-    const [first, second] = [await hopWith({ on }), await hopWith()];
+    const first = await hopWith({ on });
+    const second = await hopWith();
     send = await runningSend([routeTo(greylisting.port, 'grey.example'), both(first, second)]);
     await send.queue({ recipients: ['a@grey.example', 'b@o.example'] });
     await soon(() => second.mails.length === 1, 'delivered');

@@ -28,7 +28,8 @@ afterEach(async () => {
 });
 
 async function start(script: HopScript): Promise<void> {
-  [slow, other] = [await nextHop(script), await nextHop({})];
+  slow = await nextHop(script);
+  other = await nextHop({});
   send = await runningSend(
     [routeTo(slow.port, 'slow.example'), routeTo(slow.port, 'also.example'), routeTo(other.port)],
     {
@@ -154,7 +155,8 @@ describe('messages that wait at a silent server', () => {
 
 describe('a command during an SMTP transaction', () => {
   async function inTransaction(): Promise<{ queueId: string; reply: (text: string) => void }> {
-    const [reached, reply] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+    const reached = Promise.withResolvers<void>();
+    const reply = Promise.withResolvers<string>();
     await start({
       body() {
         reached.resolve();

@@ -144,11 +144,9 @@ describe('operators', () => {
   it('retry, flush a domain, hold, release and delete', async () => {
     hop = await nextHop(greylisting);
     send = await runningSend([routeTo(hop.port)]);
-    const [first, second, third] = [
-      await send.queue({ recipients: ['a@one.example'] }),
-      await send.queue({ recipients: ['a@two.example'] }),
-      await send.queue({ recipients: ['a@three.example'] }),
-    ];
+    const first = await send.queue({ recipients: ['a@one.example'] });
+    const second = await send.queue({ recipients: ['a@two.example'] });
+    const third = await send.queue({ recipients: ['a@three.example'] });
     await soon(() => listQueue(send.layout).deferred.length === 3, 'all deferred');
     hop.script = {};
     const left = (): string[] =>

@@ -9,7 +9,12 @@ import { it } from 'node:test';
  */
 const OWN_PLACE = [
   ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
-  ...['--net', '--mount', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'],
+  '--net',
+  '--mount',
+  'sh',
+  '-c',
+  'ip link set lo up && exec "$@"',
+  'sh',
 ];
 
 it('GnuPG finds a key in the Web Key Directory, by both methods', async () => {

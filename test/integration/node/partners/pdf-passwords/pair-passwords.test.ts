@@ -157,7 +157,8 @@ describe('the keys process', () => {
   });
 
   it('decrypts a secret only in its own event', async () => {
-    const [pairA, pairB] = [newPair(), newPair()];
+    const pairA = newPair();
+    const pairB = newPair();
     await made(pairA, 'gw.1.one');
     await assert.rejects(clear(pairB, 1), { code: 'no-such-key' });
     const events = await gateway.ports.ledger.readStream(pdfPairStream(pairA.sender, pairA.recipient));

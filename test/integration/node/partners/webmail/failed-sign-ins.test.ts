@@ -68,7 +68,8 @@ describe('failed sign-ins', () => {
     const failed = openFailedSignIns(path());
     const settings = { ...settingsSchema.parse({}), data: folder }; // No session slot is available.
     const sessions = startSessions({
-      ...{ context: { settings, layout: dataLayout(folder), log: createProcessLog('test') }, failed },
+      context: { settings, layout: dataLayout(folder), log: createProcessLog('test') },
+      failed,
       shared: () => ({}),
     } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net', item: '' };

@@ -106,7 +106,8 @@ describe('the built-in CA', () => {
   });
 
   it('enrols once, however many messages need it at the same time, here and on another gateway', async () => {
-    const [here, there] = [authority(), authority()];
+    const here = authority();
+    const there = authority();
     const ask = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
     const results = await Promise.all([ask(here), ask(here), ask(there), ask(there), ask(here)]);
     const certificates = results.map((r) => (r.kind === 'done' ? r.smime.signature.certificate : r.refusal));

@@ -57,7 +57,9 @@ before(async () => {
 after(() => server?.close());
 beforeEach(async () => {
   gateway = await enrollingGateway();
-  [listed, aheadMs, firstOrder] = [{}, 10 * MINUTE_MS, server.orders.length];
+  listed = {};
+  aheadMs = 10 * MINUTE_MS;
+  firstOrder = server.orders.length;
   const getUserFacts = (address: string): UserFacts => ({
     groups: [],
     attributes: {},
@@ -488,7 +490,11 @@ describe('a bulk reissue', () => {
   async function work(): Promise<string> {
     const ledger = { ...ports.ledger, head: async () => ({ position: 0n, hash: new Uint8Array(32) }) };
     const step = createReissueStep({
-      ...{ ca: ports, models: ports.models, nowMs: ports.nowMs, node: 'one', wait: async () => {} },
+      ca: ports,
+      models: ports.models,
+      nowMs: ports.nowMs,
+      node: 'one',
+      wait: async () => {},
       ledger: ledger as Parameters<typeof createReissueStep>[0]['ledger'],
       certificateAuthority: createCertificateAuthority(ports, settings),
       feed: { reached: ports.waitForModels },

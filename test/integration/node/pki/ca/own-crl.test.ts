@@ -61,7 +61,8 @@ describe('a CRL of twenty thousand certificates', () => {
     const later = await own();
     assert.equal(later.state.crlIsDue, true);
     assert.deepEqual(latestCrl(later.state), list);
-    const [models, restored] = [new ReadModels(), new ReadModels()];
+    const models = new ReadModels();
+    const restored = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     restored.restore(structuredClone(models.save()));
     const again = [...restored.authorities.authorities()].find(

@@ -110,7 +110,8 @@ describe("a CA under the company's root", () => {
   });
 
   it('issues from then on, and trusting the company root covers it', async () => {
-    const [root, own] = [certificate('root.pem'), certificate('issuing.pem')];
+    const root = certificate('root.pem');
+    const own = certificate('issuing.pem');
     const installed = await ca().installCa([root, own], now());
     assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });
     const done = await ca().enrol({ address: 'alice@example.org', name: '' }, now());

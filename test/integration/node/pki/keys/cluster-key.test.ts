@@ -140,7 +140,8 @@ describe('a replaced cluster key', () => {
     const running = await runningKeys(own);
     const { keys, layout } = running;
     const publicKey = (): Buffer => readFileSync(layout.spoolPublicKey);
-    const [knownKey, knownMac] = [publicKey(), await keys.mac({ purpose: 'status-header', data: tbs })];
+    const knownKey = publicKey();
+    const knownMac = await keys.mac({ purpose: 'status-header', data: tbs });
     const before = sealToPublicKey(knownKey, Buffer.from('accepted before'));
     await keys.replaceClusterKey({ replacement: 'r1', series: 1, holders: [await holderOf(running)] });
     await keys.refreshSecrets({ series: 1 });

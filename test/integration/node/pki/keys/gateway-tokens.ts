@@ -31,7 +31,11 @@ export function gatewayTokens<Label extends string>(
     const refused = createRejectedPinStore(join(soft.folder, `${label}.refused`));
     const log = pino({ level: 'silent' });
     const hsm = createHsmToken(pool, {
-      ...{ pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: SESSIONS, log },
+      pin: settings.pin,
+      refused,
+      timeoutMs: 20_000,
+      sessionsMax: SESSIONS,
+      log,
     });
     const trust = (publicKey: Uint8Array): void => {
       const given = [settings.module, label, soPin, Buffer.from(publicKey).toString('base64')];

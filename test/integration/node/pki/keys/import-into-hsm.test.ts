@@ -53,8 +53,11 @@ const faulty = faultyModule(soft);
 const { settings } = soft.makeToken('gateway-1');
 const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
 const hsm = createHsmToken(pool, {
-  ...{ pin: settings.pin, refused: createRejectedPinStore(join(soft.folder, 'refused')) },
-  ...{ timeoutMs: 20_000, sessionsMax: 1, log: pino({ level: 'silent' }) },
+  pin: settings.pin,
+  refused: createRejectedPinStore(join(soft.folder, 'refused')),
+  timeoutMs: 20_000,
+  sessionsMax: 1,
+  log: pino({ level: 'silent' }),
 });
 const gnupg = gnupgPartner('bob@partner.example');
 let stage: RealParts;
@@ -161,7 +164,8 @@ async function assertWorks(address: string): Promise<void> {
 
 /** Mail to the previous subkey still decrypts. */
 async function assertRenews(address: string): Promise<void> {
-  const [earlier, before] = [encryptTo(address), keyOf(address)];
+  const earlier = encryptTo(address);
+  const before = keyOf(address);
   await renewOwnKey(parts, before.fingerprint!, by());
   const { fingerprint, secret, hsmParts = {} } = keyOf(address);
   assert.deepEqual([fingerprint, secret], [before.fingerprint, undefined]);

@@ -268,11 +268,20 @@ describe('gateways with a token each', () => {
   });
   const change = (command: ClusterCommand) =>
     execute(ledger, clusterDecider, CLUSTER_STREAM, command, {
-      ...{ requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs: 1 },
+      requestId: randomUUID(),
+      actor: 'operator/admin',
+      reason: 'a test',
+      atMs: 1,
     });
   const factsOf = (node: Name, nodeKey: Uint8Array) => ({
-    ...{ node, name: node, publicKey: node, nodeKey: toBase64Url(nodeKey), site: '' },
-    ...{ peerAddress: `${node}:1`, etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
+    node,
+    name: node,
+    publicKey: node,
+    nodeKey: toBase64Url(nodeKey),
+    site: '',
+    peerAddress: `${node}:1`,
+    etcdClient: `https://${node}:2`,
+    etcdPeer: `https://${node}:3`,
   });
   const missing = async () => findUnmetTokenPrerequisites(await stateOf(ledger), Object.keys(running));
   const trust = async (on: Name, of: Name) => made.of[on].trust(await made.of[of].hsm.wrappingKey({}));
@@ -380,7 +389,8 @@ describe('gateways with a token each', () => {
       { node: 'gateway-1', nodeKey, tokenKey: await hsm.wrappingKey({}) },
       { node: 'gateway-9', nodeKey, tokenKey: await made.of.replaced.hsm.wrappingKey({}) },
     ];
-    const [box, before] = [ledger.values.get('cluster-key/gateway-1'), await hsm.sealingKeys({})];
+    const box = ledger.values.get('cluster-key/gateway-1');
+    const before = await hsm.sealingKeys({});
     for (let attempt = 0; attempt < 3; attempt++)
       await assert.rejects(keys.replaceClusterKey({ replacement: 'r', series: 1, holders }), /trusted/);
     assert.deepEqual(ledger.values.get('cluster-key/gateway-1'), box);
@@ -389,7 +399,8 @@ describe('gateways with a token each', () => {
 
   it('wrap it for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
     const { hsm, trust: mark } = made.of['gateway-3'];
-    const [key, own] = [await new TokenKeys(hsm).generate(), await hsm.wrappingKey({})];
+    const key = await new TokenKeys(hsm).generate();
+    const own = await hsm.wrappingKey({});
     assert.equal((await key.wrapFor(own, false)).length, 0);
     mark(own);
     assert.equal((await key.wrapFor(own, true)).length, 0);

@@ -28,7 +28,8 @@ for (const [cores, threads] of [
   [7, 3],
 ] as const)
   it(`gives each request its own result, with ${threads} threads on ${cores} cores`, async (t) => {
-    const [started, failed] = [t.mock.fn(), t.mock.fn()];
+    const started = t.mock.fn();
+    const failed = t.mock.fn();
     const onWorker = (worker: NodeJS.EventEmitter) => started(worker.on('error', failed));
     process.on('worker', onWorker);
     t.after(() => process.off('worker', onWorker));

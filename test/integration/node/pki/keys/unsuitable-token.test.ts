@@ -66,7 +66,10 @@ describe("a token that ignores a key's protection attributes", () => {
     assert.equal((await begin(ledger)).kind, 'done');
     faulty.be(IGNORES);
     const job = new MasterKeyJob({
-      ...{ node, ledger, log, leads: async () => true },
+      node,
+      ledger,
+      log,
+      leads: async () => true,
       token: new OwnToken({ node, ledger, hsm }),
       clusterKey: { settle: async () => true },
     } as unknown as MasterKeyJobPorts);

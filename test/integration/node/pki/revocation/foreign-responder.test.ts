@@ -31,7 +31,9 @@ async function served(signer: TestCertificate, options: readonly string[] = []) 
   const issue = () =>
     userCertificate(ca, { more: [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })], ...valid })
       .certificate;
-  const [good, revoked, unknown] = [issue(), issue(), issue()];
+  const good = issue();
+  const revoked = issue();
+  const unknown = issue();
   stops.push(await opensslResponder({ port, ca, signer, good: [good], revoked: [revoked], options }));
   return { good, revoked, unknown };
 }

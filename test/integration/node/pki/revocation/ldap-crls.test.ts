@@ -55,7 +55,8 @@ async function statusOf({ certificate }: TestCertificate): Promise<string | unde
 }
 
 it('a partitioned CRL', async () => {
-  const [ann, ben] = [naming({ at: at('Part 1') }), naming({ at: at('Part 2') })];
+  const ann = naming({ at: at('Part 1') });
+  const ben = naming({ at: at('Part 2') });
   publish('Part 1', { at: at('Part 1') });
   publish('Part 2', { at: at('Part 2'), revoked: [ben.certificate] });
   assert.equal(await statusOf(ann), 'good');
@@ -64,7 +65,8 @@ it('a partitioned CRL', async () => {
 });
 
 it('a CRL and its delta', async () => {
-  const [cyd, dan] = [naming({ at: at('Whole') }), naming({ at: at('Whole') })];
+  const cyd = naming({ at: at('Whole') });
+  const dan = naming({ at: at('Whole') });
   publish('Whole', { number: 5, deltaAt: at('Changes', 'deltaRevocationList') });
   const changes = { number: 6, changesSince: 5, revoked: [dan.certificate] };
   publish('Changes', changes, ca, 'deltaRevocationList');
@@ -74,7 +76,8 @@ it('a CRL and its delta', async () => {
 
 it('an indirect CRL for several CAs', async () => {
   const point = { at: at('All'), crlIssuer: signer.certificate };
-  const [eve, fay] = [naming(point), naming(point)];
+  const eve = naming(point);
+  const fay = naming(point);
   publish('All', { indirect: true, revoked: [fay.certificate] }, signer);
   assert.equal(await statusOf(eve), 'good');
   assert.equal(await statusOf(fay), 'revoked');

@@ -107,7 +107,8 @@ describe('a response about one of our certificates', () => {
 });
 
 describe('a response about an external certificate', () => {
-  const [from, to] = [Date.now() - DAY, Date.now() + 10 * DAY];
+  const from = Date.now() - DAY;
+  const to = Date.now() + 10 * DAY;
   const valid = { notBefore: from, notAfter: to };
   const partners = strangeRoot({ name: 'Partners', ...valid });
   let certificates: X509Certificate[] = [];

@@ -14,7 +14,8 @@ import { until } from '#test/support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-listener-'));
 after(() => rmSync(folder, { recursive: true }));
-const [tlsCertificate, tlsKey] = [join(folder, 'tls.pem'), join(folder, 'tls.key')];
+const tlsCertificate = join(folder, 'tls.pem');
+const tlsKey = join(folder, 'tls.key');
 
 function issue(): void {
   const made = [

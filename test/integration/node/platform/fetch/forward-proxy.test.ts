@@ -35,7 +35,8 @@ let secure: number;
 let crlNumber = 0;
 
 function dnsResponse(query: Buffer): Buffer {
-  const [SERVFAIL, NXDOMAIN] = [2, 3];
+  const SERVFAIL = 2;
+  const NXDOMAIN = 3;
   const { questions = [] } = decode(query);
   const { name = '', type } = questions[0] ?? {};
   const data = { 'www.good.test': '127.0.0.1', 'www.hidden.test': '127.0.0.2' }[name];
@@ -262,7 +263,8 @@ describe('a response from the proxy itself', () => {
 
   it('means that a name does not exist only if a resolver that sees the Internet agrees', async () => {
     for (const url of bothUrls('openpgpkey.partner.test')) {
-      const [blind, seeing] = [await get(url), await get(url, through({}, { test: ['ns.test'] }))];
+      const blind = await get(url);
+      const seeing = await get(url, through({}, { test: ['ns.test'] }));
       assert.ok(blind.kind === 'failed' && !blind.isNoName && blind.code === 'EUNRESOLVED', url);
       assert.ok(seeing.kind === 'failed' && seeing.isNoName, url);
     }

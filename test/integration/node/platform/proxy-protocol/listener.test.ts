@@ -18,7 +18,8 @@ import { runHaproxy } from '#test/support/haproxy.ts';
 import { selfSigned } from '#test/support/node/mail/receive/self-signed.ts';
 import { PROXY_LOCAL, proxyV1 } from '#test/support/proxy-header.ts';
 
-const [BALANCER, CLIENT] = ['127.0.0.2', '127.0.0.3'];
+const BALANCER = '127.0.0.2';
+const CLIENT = '127.0.0.3';
 const request = (body = ''): string =>
   `POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nX-Forwarded-For: 203.0.113.9\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 const bodyOf = async (socket: Socket): Promise<string> =>
@@ -102,7 +103,8 @@ it('is required by the OCSP responder too', async (t) => {
 
 it('starts TLS with a ClientHello that is in the same packet as the header', async (t) => {
   const { from } = await site(t, true);
-  const [plain, outgoing] = [from(BALANCER), new PassThrough()];
+  const plain = from(BALANCER);
+  const outgoing = new PassThrough();
   outgoing.once('data', (hello: Buffer) => {
     plain.write(Buffer.concat([Buffer.from(proxyV1('198.51.100.4')), hello]));
     outgoing.pipe(plain);

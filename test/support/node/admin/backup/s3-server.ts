@@ -36,7 +36,8 @@ export async function s3Server(): Promise<S3Server> {
   const root = join(home, 'buckets');
   mkdirSync(join(root, 'bucket'), { recursive: true });
   const port = await freePort();
-  const [accessKeyId, secretKey] = ['AKIASEALGATETEST', 'canary/s3+secret/0f6b1c77d2e94a58'];
+  const accessKeyId = 'AKIASEALGATETEST';
+  const secretKey = 'canary/s3+secret/0f6b1c77d2e94a58';
   const words = [
     'serve',
     's3',

@@ -15,19 +15,21 @@ type Done = (name: string, by: Actor) => void;
 function fakeSystem(nowMs: number, done: Done): AdminServices['system'] {
   const names = ['ledger', 'keys', 'send', 'protect', 'web', 'receive'] as const;
   let state: MachineState = {
-    ...{
-      hostname: 'gateway.example.org',
-      version: '0.1.0',
-      runLevel: null,
-      logLevel: null,
-      isSupervised: true,
-      power: 'available',
-      isNeededForMajority: true,
-    },
+    hostname: 'gateway.example.org',
+    version: '0.1.0',
+    runLevel: null,
+    logLevel: null,
+    isSupervised: true,
+    power: 'available',
+    isNeededForMajority: true,
     mails: { inLine: 3, fresh: 1, deferred: 2, held: 1 },
     processes: names.map((name) => ({ name, isUp: true, sinceMs: nowMs - DAY_MS })),
-    ...{ bootedAtMs: nowMs - 3 * DAY_MS, load: 0.4, processors: 4 },
-    ...{ memoryBytes: 8e9, freeMemoryBytes: 5e9, freeDiskBytes: 9e10 },
+    bootedAtMs: nowMs - 3 * DAY_MS,
+    load: 0.4,
+    processors: 4,
+    memoryBytes: 8e9,
+    freeMemoryBytes: 5e9,
+    freeDiskBytes: 9e10,
   };
   return {
     machines: async () => [
@@ -119,7 +121,9 @@ function fakeNetwork(done: Done): AdminServices['network'] {
       dns: { servers: ['192.0.2.53'], search: ['example.org'] },
       timeServers: [],
     },
-    ...{ readOnly: null, trial: null, last: null },
+    readOnly: null,
+    trial: null,
+    last: null,
   };
   const ending = (end: 'kept' | 'asked') => async (_: unknown, by: Actor) => {
     view = { ...view, trial: null, last: { id: TRIAL, end, problem: '', atMs: by.atMs } };

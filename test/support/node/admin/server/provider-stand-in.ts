@@ -178,7 +178,8 @@ export function providerStandIn(vendor: Vendor, nowMs: () => number) {
     exchange,
     /** Returns the query string with which the browser comes back. */
     authorize(url: string, sub: string): string {
-      const [code, request] = [randomUUID(), new URL(url).searchParams];
+      const code = randomUUID();
+      const request = new URL(url).searchParams;
       standIn.lastRequest = request;
       codes.set(code, { sub, request });
       return `?code=${code}&state=${request.get('state')}`;

@@ -3,7 +3,8 @@ export interface Tree {
   readonly [name: string]: Buffer | Tree;
 }
 
-const [END, NONE] = [0xff_ff_ff_fe, 0xff_ff_ff_ff];
+const END = 0xff_ff_ff_fe;
+const NONE = 0xff_ff_ff_ff;
 
 /** Appends `data` to `units` in pieces of `sizeBytes`, chained in `table`, and returns the first piece's number. */
 function allocate(data: Buffer, sizeBytes: number, units: Buffer[], table: number[]): number {
@@ -16,8 +17,11 @@ function allocate(data: Buffer, sizeBytes: number, units: Buffer[], table: numbe
 }
 
 export function compoundFile(tree: Tree): Buffer {
-  const [entries, miniSectors, sectors]: [Buffer[], Buffer[], Buffer[]] = [[], [], []];
-  const [miniTable, table]: [number[], number[]] = [[], []];
+  const entries: Buffer[] = [];
+  const miniSectors: Buffer[] = [];
+  const sectors: Buffer[] = [];
+  const miniTable: number[] = [];
+  const table: number[] = [];
   function add(name: string, content: Buffer | Tree, sibling: number): number {
     const entry = Buffer.alloc(128).fill(0xff, 68, 80);
     const index = entries.push(entry) - 1;

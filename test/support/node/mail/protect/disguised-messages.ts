@@ -205,8 +205,10 @@ function buildStructures(secret: string) {
     const sign = ['-sign', '-nodetach', '-signer', 'cert.pem', '-inkey', 'key.pem'];
     const entity = part('text/plain', secret);
     gnupg.makeKey('alice@example.org', [
-      ...['Key-Type: EDDSA', 'Key-Curve: ed25519'],
-      ...['Subkey-Type: ECDH', 'Subkey-Curve: cv25519'],
+      'Key-Type: EDDSA',
+      'Key-Curve: ed25519',
+      'Subkey-Type: ECDH',
+      'Subkey-Curve: cv25519',
     ]);
     const armour = (content: string, ...words: string[]): string =>
       gnupg

@@ -83,8 +83,10 @@ export async function runningReceive(
   otherSettings: object = {},
 ): Promise<RunningReceive> {
   const folder = spoolFolder();
-  const [inside, outside] = [await freePort(), await freePort()];
-  const [submission, submissionTls] = [await freePort(), await freePort()];
+  const inside = await freePort();
+  const outside = await freePort();
+  const submission = await freePort();
+  const submissionTls = await freePort();
   const { peers = [], asksCertificate, devices, ...others } = receive;
   if (devices) writeFileSync(folder.layout.receiveDevices, JSON.stringify(devices));
   const settings = settingsSchema.parse({

@@ -98,7 +98,8 @@ export async function postfix(
   for (const folder of [config, queue, data, mail]) mkdirSync(folder);
   const lookUpId = (flag: string, user: string): number =>
     Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
-  const [uid, gid] = [lookUpId('-u', 'postfix'), lookUpId('-g', 'postfix')];
+  const uid = lookUpId('-u', 'postfix');
+  const gid = lookUpId('-g', 'postfix');
   chownSync(data, uid, gid);
   chownSync(mail, uid, gid);
   const port = await freePort();

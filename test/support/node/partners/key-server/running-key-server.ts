@@ -21,7 +21,10 @@ export async function runningKeyServer(
   const lookUp = rateLimitedLookup(() => {});
   const { url, stop } = await startServer(
     {
-      ...{ settings: settings!, keys, lookUp, log: pino({ level: 'silent' }) },
+      settings: settings!,
+      keys,
+      lookUp,
+      log: pino({ level: 'silent' }),
       handleOcsp: () => Promise.reject(new Error('no responder in this test')),
       lookUpStatus: lookUp,
       findChallenge: async () => ({ kind: 'nothing' }),

@@ -26,9 +26,16 @@ const log = createProcessLog('test');
 const branding = { organisation: 'Example', colour: '#123456', logo: null, footer: '' };
 
 export const settingsNamed = (nameKey = 'n'): SharedSettings => ({
-  ...{ v: 1, url: 'https://mail.example.org/', nameKey: nameKey.repeat(43), spoolKey: 's'.repeat(43) },
+  v: 1,
+  url: 'https://mail.example.org/',
+  nameKey: nameKey.repeat(43),
+  spoolKey: 's'.repeat(43),
   looks: { en: branding, de: branding, nl: branding, fr: branding },
-  ...{ charactersMin: 12, secondFactor: 'none', keepDays: 90, filesMax: 20, attachmentsBytesMax: 25e6 },
+  charactersMin: 12,
+  secondFactor: 'none',
+  keepDays: 90,
+  filesMax: 20,
+  attachmentsBytesMax: 25e6,
   domains: ['example.org'],
 });
 
@@ -69,7 +76,15 @@ export async function testServer(
   const server = await startLinkServer({
     pageEndsAtMs: () => null,
     hosts,
-    ...{ address, port, identity, failed, store, outbox: posts, requests, log, freeBytesMin },
+    address,
+    port,
+    identity,
+    failed,
+    store,
+    outbox: posts,
+    requests,
+    log,
+    freeBytesMin,
     pairing: openPairing(folder, Date.now),
     sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
     time: createGatewayTime(),
@@ -87,7 +102,15 @@ export async function testServer(
     await store.close();
   };
   return {
-    ...{ folder, store, posts, requests, failed, hosts, port, lost, stop },
+    folder,
+    store,
+    posts,
+    requests,
+    failed,
+    hosts,
+    port,
+    lost,
+    stop,
     settings: () => settings,
     async wayAs(name, gateway) {
       const place = { host: address, port, fingerprint: identity.fingerprint };
@@ -137,12 +160,18 @@ export async function testCourier(
   mkdirSync(layout.webmailSubmissions, { recursive: true });
   const back: string[] = [];
   const courier = await startWebmailPoller({
-    ...{ layout, gateway, log, dial: dialHost, now: Date.now },
+    layout,
+    gateway,
+    log,
+    dial: dialHost,
+    now: Date.now,
     onReachable: (name) => back.push(name),
   });
   let servers: readonly WebmailRoute[] = [];
   return {
-    ...{ courier, layout, back },
+    courier,
+    layout,
+    back,
     follow(...routes) {
       servers = routes;
       const file: WebmailFile = { v: 1, servers: routes, settings: settingsNamed(), isStandby };

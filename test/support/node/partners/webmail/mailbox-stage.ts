@@ -73,21 +73,17 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
   const log = createProcessLog('test');
   const nameKey = randomBytes(32).toString('base64url');
   const shared: SharedSettings = {
-    ...{
-      v: 1,
-      url: `http://localhost:${port}/`, // A URL for which a local browser may create passkeys.
-      nameKey,
-      spoolKey: newBoxKey().publicKey.toString('base64url'),
-    },
+    v: 1,
+    url: `http://localhost:${port}/`, // A URL for which a local browser may create passkeys.
+    nameKey,
+    spoolKey: newBoxKey().publicKey.toString('base64url'),
     looks: { en: branding, de: branding, nl: branding, fr: branding },
-    ...{
-      charactersMin: 12,
-      secondFactor: 'none',
-      keepDays: 90,
-      filesMax: 20,
-      attachmentsBytesMax: 25e6,
-      domains: ['example.org'],
-    },
+    charactersMin: 12,
+    secondFactor: 'none',
+    keepDays: 90,
+    filesMax: 20,
+    attachmentsBytesMax: 25e6,
+    domains: ['example.org'],
     ...changes,
   };
   const notes: Note[] = [];
@@ -122,7 +118,11 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
     shared: () => shared,
     writeNote: (note) => void notes.push(note),
     receiver: createSubmissionReceiver({
-      ...{ store, outbox: posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
+      store,
+      outbox: posts,
+      scratch: join(layout.webmail, 'incoming'),
+      freeBytesMin: 0,
+      log,
     }),
     isGatewayConnected: () => true,
     relay: async () => null,
@@ -149,7 +149,14 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
   };
   let count = 0;
   return {
-    ...{ url, store, shared, mailbox, notes, openAccount, signIn, visitor: await signIn() },
+    url,
+    store,
+    shared,
+    mailbox,
+    notes,
+    openAccount,
+    signIn,
+    visitor: await signIn(),
     async put(
       mail,
       { kind = 'm', atMs = Date.now(), expiresAtMs = null, into = { mailbox, publicKey } } = {},
@@ -183,7 +190,12 @@ function buildHeader(bytes: Uint8Array, atMs: number): MessageHeader {
   const { from = '', to = '', cc = '', subject = '' } = content?.heading ?? {};
   const fileNames = content?.attachments.map(({ name }) => name) ?? [];
   return {
-    ...{ v: 1, from, to, cc, subject, atMs },
+    v: 1,
+    from,
+    to,
+    cc,
+    subject,
+    atMs,
     sizeBytes: bytes.length,
     files: fileNames.length,
     fileNames,

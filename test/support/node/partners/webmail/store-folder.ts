@@ -9,28 +9,34 @@ import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 export const MAILBOX = 'a'.repeat(32);
 
 const lock: PasswordLock = {
-  ...{ v: 1, salt: 'A'.repeat(22), memoryKib: 65_536, passes: 3, lanes: 1, isMade: true },
+  v: 1,
+  salt: 'A'.repeat(22),
+  memoryKib: 65_536,
+  passes: 3,
+  lanes: 1,
+  isMade: true,
   box: 'x'.repeat(40),
 };
 
 export const mailboxRecord = (mailbox = MAILBOX, change: Partial<MailboxRecord> = {}): MailboxRecord => ({
-  ...{
-    v: 1,
-    mailbox,
-    publicKey: 'k'.repeat(43),
-    series: 1,
-    changes: 1,
-    lock,
-    isClosed: false,
-    language: 'en',
-  },
+  v: 1,
+  mailbox,
+  publicKey: 'k'.repeat(43),
+  series: 1,
+  changes: 1,
+  lock,
+  isClosed: false,
+  language: 'en',
   ...change,
 });
 
 export const chosenLock: PasswordLock = { ...lock, isMade: false, box: 'y'.repeat(40) };
 
 export const mailNamed = (name: string, change: object = {}) => ({
-  ...{ name, version: 1, atMs: 1000, expiresAtMs: null },
+  name,
+  version: 1,
+  atMs: 1000,
+  expiresAtMs: null,
   ...change,
 });
 

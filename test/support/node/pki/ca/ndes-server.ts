@@ -80,8 +80,11 @@ export async function ndesServer() {
       certificate: readCertificate(behaviour.signer),
       sign: async (_: unknown, tbs: Uint8Array) =>
         sign('sha256', tbs, createPrivateKey(file(`${behaviour.signer}.key`))),
-      ...{ scheme: SCEP_SCHEME, signingTimeMs: Date.now(), attributes },
-      ...{ otherCertificates: [], encryptionCertificate: null },
+      scheme: SCEP_SCHEME,
+      signingTimeMs: Date.now(),
+      attributes,
+      otherCertificates: [],
+      encryptionCertificate: null,
     };
     if (!request || status !== '0') return signDetached([], signer);
     ca.answer(request);
@@ -122,7 +125,10 @@ export async function ndesServer() {
     challengeUrl: `https://127.0.0.1:${(admin.address() as AddressInfo).port}/certsrv/mscep_admin/`,
     trust: file('tls.pem').toString(),
     fingerprintOf: (name: string): string => readCertificate(name).sha256,
-    ...{ behaviour, messages, passwords, run },
+    behaviour,
+    messages,
+    passwords,
+    run,
     reset: () => void Object.assign(behaviour, defaults()),
     async close(): Promise<void> {
       await Promise.all([scep, admin].map((item) => once(item.close(), 'close')));

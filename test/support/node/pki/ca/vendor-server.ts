@@ -113,7 +113,9 @@ export async function vendorServer(
     url: `https://${host}:${portOf(api)}`,
     trust: read('tls.pem'),
     chain: [read('issuing.pem'), read('root.pem')],
-    ...{ authority, requests, orders },
+    authority,
+    requests,
+    orders,
     needsApproval: false,
     intercept: null,
     order(csr, body) {

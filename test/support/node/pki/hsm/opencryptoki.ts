@@ -29,7 +29,8 @@ export function openCryptoki(label: string): SoftToken['settings'] {
     'version opencryptoki-3.1\n\nslot 0\n{\nstdll = libpkcs11_sw.so\n}\n',
   );
   execFileSync('pkcsslotd', { stdio: 'ignore' });
-  const [pin, file] = ['246810', `${STORE}/pin`];
+  const pin = '246810';
+  const file = `${STORE}/pin`;
   execFileSync('pkcsconf', ['-c', '0', '-I', '-S', INITIAL_SO_PIN], { input: `${label}\n` });
   execFileSync('pkcsconf', ['-c', '0', '-u', '-S', INITIAL_SO_PIN, '-n', pin]);
   writeFileSync(file, `${pin}\n`, { mode: 0o600 });

@@ -50,7 +50,8 @@ export function softHsm(): SoftHsm {
     folder,
     env,
     makeToken(label) {
-      const [pin, soPin] = ['246810', '13579135'];
+      const pin = '246810';
+      const soPin = '13579135';
       const words = ['--init-token', '--free', '--label', label, '--pin', pin, '--so-pin', soPin];
       execFileSync('softhsm2-util', words, { stdio: 'ignore' });
       const pinFile = join(folder, `${label}.pin`);

@@ -50,7 +50,8 @@ export async function squid(tlsPorts: readonly number[]): Promise<Squid> {
   };
   const port = await freePort();
   const hash = execFileSync('openssl', ['passwd', '-apr1', PROXY_PASSWORD], { encoding: 'utf8' });
-  const [accessLog, cacheLog] = [file('access.log', ''), file('cache.log', '')];
+  const accessLog = file('access.log', '');
+  const cacheLog = file('cache.log', '');
   const configuration = `
     http_port 127.0.0.1:${port}
     visible_hostname proxy.test

@@ -35,8 +35,11 @@ before(async () => {
     fr: '',
   };
   const contact = {
-    ...{ phone: '+49 40 1234 5678', email: 'office@kern.example', address: 'Hafenstraße 4\n20359 Hamburg' },
-    ...{ legalUrl: 'https://kern.example/legal', privacyUrl: 'https://kern.example/privacy' },
+    phone: '+49 40 1234 5678',
+    email: 'office@kern.example',
+    address: 'Hafenstraße 4\n20359 Hamburg',
+    legalUrl: 'https://kern.example/legal',
+    privacyUrl: 'https://kern.example/privacy',
   };
   stage.shared.domains.push('kern.example');
   stage.shared.sites = [
@@ -68,7 +71,8 @@ const firmOn = async (visitor: Visitor, path: string): Promise<string | undefine
   /· ([^<]*)<\/title>/.exec(await (await visitor.get(path)).text())?.[1];
 
 it("shows the host name's branding before sign-in, and the sender's afterwards", async () => {
-  const [common, own] = [visitorAt(stage.shared.url), visitorAt(stage.url)];
+  const common = visitorAt(stage.shared.url);
+  const own = visitorAt(stage.url);
   assert.deepEqual([await firmOn(common, '/'), await firmOn(own, '/')], ['Harper Lane', 'Kanzlei Kern']);
   await common.signIn(ADDRESS, PASSWORD);
   const seen = [];

@@ -55,7 +55,8 @@ describe('an address with two mailboxes', () => {
 
   it('follows a link if one password fits both, and recalls from either', async () => {
     const address = 'same@client.example';
-    const [first, second] = [await stage.openAccount(address), await stage.openAccount(address, SUFFIX)];
+    const first = await stage.openAccount(address);
+    const second = await stage.openAccount(address, SUFFIX);
     const older = await stage.put(mail('Older'), { into: first, atMs: Date.now() - 1000 });
     const newer = await stage.put(mail('Newer'), { into: second });
     assert.match(await pageAfterSignIn(address, PASSWORD), /Newer/);

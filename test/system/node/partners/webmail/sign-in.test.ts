@@ -104,7 +104,8 @@ describe('signing in to webmail', () => {
   });
 
   it("rejects anonymous requests, other methods, other sites and other sessions' forms", async () => {
-    const [first, second] = [await stage.signIn(), await stage.signIn()];
+    const first = await stage.signIn();
+    const second = await stage.signIn();
     const foreign = await second.token('/account');
     const places = [
       'account',
@@ -133,7 +134,8 @@ describe('signing in to webmail', () => {
   });
 
   it("lists the user's other sessions and ends them", async () => {
-    const [first, second] = [await stage.signIn(), await stage.signIn()];
+    const first = await stage.signIn();
+    const second = await stage.signIn();
     const page = await (await first.get('/account')).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
     for (const [, id = ''] of page.matchAll(/name="id" value="([^"]+)"/g))
@@ -183,7 +185,8 @@ describe('signing in to webmail', () => {
   });
 
   it('ends the other sessions when the password is changed', async () => {
-    const [first, second] = [await stage.signIn(), await stage.signIn()];
+    const first = await stage.signIn();
+    const second = await stage.signIn();
     const chosen = 'seven hills under a green piano';
     const token = await first.token('/password');
     const form = { token, password: chosen, again: chosen };

@@ -30,7 +30,8 @@ import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } fro
 
 const SOON_MS = 90_000;
 /** One marker occurs in all content, and the other in her passwords. */
-const [ODD, SECRET] = ['plimbavor', 'quornictul'];
+const ODD = 'plimbavor';
+const SECRET = 'quornictul';
 const MIA = `mia.${ODD}@client.example`;
 const INITIAL_PASSWORD = `told-${SECRET}-7391`;
 const CHOSEN = `green ${SECRET} over seven hills`;
@@ -59,14 +60,17 @@ async function deliver(route: WebmailRoute): Promise<void> {
       `One ${ODD}.\r\n--x\r\nContent-Disposition: attachment; filename=${ODD}.txt\r\n\r\nIts ${ODD}.\r\n--x--\r\n`,
   );
   const header: MessageHeader = {
-    ...{ v: 1, from: `${ODD} <anna@example.org>`, to: MIA, cc: '', subject: `A ${ODD}`, atMs: item.atMs },
-    ...{
-      sizeBytes: mail.length,
-      files: 1,
-      fileNames: [`${ODD}.txt`],
-      writer: 'anna@example.org',
-      messageId: '',
-    },
+    v: 1,
+    from: `${ODD} <anna@example.org>`,
+    to: MIA,
+    cc: '',
+    subject: `A ${ODD}`,
+    atMs: item.atMs,
+    sizeBytes: mail.length,
+    files: 1,
+    fileNames: [`${ODD}.txt`],
+    writer: 'anna@example.org',
+    messageId: '',
   };
   const sealer = new Sealer(publicKey);
   const length = Buffer.alloc(4);

@@ -82,9 +82,11 @@ describe('a raw field', () => {
     for (const text of cases) {
       const made = tidied(Buffer.from(`${text}\r\n`));
       for (const line of made.toString().split('\r\n')) assert.ok(line.length <= 998, text.slice(0, 40));
-      const [before, after] = [field(Buffer.from(text)).value, decodeEncodedWords(field(made).value)];
+      const before = field(Buffer.from(text)).value;
+      const after = decodeEncodedWords(field(made).value);
       assert.equal(after.replace(/\s/g, ''), before.replace(/\s/g, ''));
-      const [listed, again] = [parseAddressList(before), parseAddressList(field(made).value)];
+      const listed = parseAddressList(before);
+      const again = parseAddressList(field(made).value);
       if (text.startsWith('To:')) assert.deepEqual(again, listed);
     }
   });

@@ -240,7 +240,8 @@ describe('header protection of an incoming message', () => {
           keys.filter((k) => k === 'received').length,
           out.header.fields.filter((f) => f.key === 'received').length,
         );
-        const [before, after] = [parseFrom(out.header.fields), parseFrom(again.header.fields)];
+        const before = parseFrom(out.header.fields);
+        const after = parseFrom(again.header.fields);
         if (before.ok && after.ok) assert.equal(after.address.text, before.address.text);
       }),
       { seed: 9788, numRuns: 3_000 },

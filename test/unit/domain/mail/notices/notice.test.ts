@@ -42,8 +42,12 @@ const BRANDING = templateSchema.parse({
 
 const sample = (kind: NoticeKind, language: Language = 'en'): Notice =>
   sampleNotice({
-    ...{ kind, language, domain: 'example.org', url: LINK },
-    ...{ nowMs: Date.UTC(2026, 10, 1, 23, 30), timeZone: 'Europe/Zurich' },
+    kind,
+    language,
+    domain: 'example.org',
+    url: LINK,
+    nowMs: Date.UTC(2026, 10, 1, 23, 30),
+    timeZone: 'Europe/Zurich',
   });
 
 const rendered = (notice: Notice, custom: object = {}, branding = BRANDING) =>
@@ -118,7 +122,9 @@ describe('an email that the gateway writes', () => {
   it('gives days in the configured time zone', () => {
     for (const kind of ['webmailInvitation', 'pdfInvitation', 'webmailReminder'] as const)
       assert.match(rendered(sample(kind)).text, /16 November 2026/, kind);
-    const [untilMs, timeZone, address] = [Date.UTC(2026, 10, 15, 23, 30), 'Europe/Zurich', 'a@b.example'];
+    const untilMs = Date.UTC(2026, 10, 15, 23, 30);
+    const timeZone = 'Europe/Zurich';
+    const address = 'a@b.example';
     assert.match(
       linkedFilesText('en', { files: [], link: LINK, untilMs, timeZone, address, sender: null }),
       /16 November/,
@@ -168,15 +174,18 @@ describe('an email that the gateway writes', () => {
       typesOf(
         joinBytes(
           buildDsn({
-            ...{
-              kind: 'failed',
-              reportingMta: 'g.example',
-              sender: 'a@b.example',
-              envid: null,
-              arrivalMs: 0,
-              nowMs: 0,
-            },
-            ...{ messageId: '<a@b>', boundary: 'b', recipients: [], original: null, letterhead, toOutside },
+            kind: 'failed',
+            reportingMta: 'g.example',
+            sender: 'a@b.example',
+            envid: null,
+            arrivalMs: 0,
+            nowMs: 0,
+            messageId: '<a@b>',
+            boundary: 'b',
+            recipients: [],
+            original: null,
+            letterhead,
+            toOutside,
           }),
         ),
       );

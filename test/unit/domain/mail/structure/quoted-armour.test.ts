@@ -3,7 +3,8 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { extractQuotedArmour, findQuotedAuthor } from '#domain/mail/structure/quoted-armour.ts';
 
-const [BEGIN, END] = ['-----BEGIN PGP MESSAGE-----', '-----END PGP MESSAGE-----'];
+const BEGIN = '-----BEGIN PGP MESSAGE-----';
+const END = '-----END PGP MESSAGE-----';
 
 describe('armour in a forwarded text', () => {
   it('is recovered from any quoting and spacing', async () => {

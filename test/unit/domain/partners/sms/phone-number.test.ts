@@ -100,7 +100,8 @@ it("uses a sender's number only for the senders who gave it, and an operator's f
     record = decision.events.reduce(phoneRecordDecider.evolve, record);
     return 'stored';
   }
-  const [alice, bob] = ['Alice@example.org', 'bob@example.org'];
+  const alice = 'Alice@example.org';
+  const bob = 'bob@example.org';
   const users = () =>
     [alice, bob, null].filter(
       (sender) => !recordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),

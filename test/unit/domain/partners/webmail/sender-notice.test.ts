@@ -10,7 +10,10 @@ const noticeOf = (
   subject = 'Invoice 4711',
 ) =>
   senderNotice({
-    ...{ language, subject, writtenAt: '18 December 2026 at 11:05', stated: null },
+    language,
+    subject,
+    writtenAt: '18 December 2026 at 11:05',
+    stated: null,
     recipients: [{ address: 'bo@partner.example', outcome }],
   });
 

@@ -8,7 +8,11 @@ import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.
 import { formatReason } from '#domain/policy/reasons.ts';
 
 const base: Parameters<typeof computeWebmailFacts>[0] = {
-  ...{ sender: 'alice@example.org', senderIsOurs: true, zone: 'inside', servers: 1, receivedAt: 100 },
+  sender: 'alice@example.org',
+  senderIsOurs: true,
+  zone: 'inside',
+  servers: 1,
+  receivedAt: 100,
   account: webmailAccountDecider.zero,
   policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' },
 };

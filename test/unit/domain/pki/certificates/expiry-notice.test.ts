@@ -4,10 +4,8 @@ import { expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(expiryNoticeDecider);
-const [first, next] = [
-  { thing: 'receive.tlsCertificate', endsAt: 90 },
-  { thing: 'receive.tlsCertificate', endsAt: 180 },
-];
+const first = { thing: 'receive.tlsCertificate', endsAt: 90 };
+const next = { thing: 'receive.tlsCertificate', endsAt: 180 };
 
 it('is recorded with its new items, and not at all if there are none', () => {
   const notified = { type: 'EndingsTold', things: [first], at: 1 } as const;

@@ -154,10 +154,8 @@ describe("a partner's OpenPGP key", () => {
     given(imported).when({ type: 'TrustPartnerKey', at: 100 }).refuses('expired');
   });
   it('is not replaced by an expired copy, which old clients keep sending', () => {
-    const [old, older] = [
-      { ...facts, publicKey: 'OLD' },
-      { ...facts, publicKey: 'OLDER', expiresAt: 50 },
-    ];
+    const old = { ...facts, publicKey: 'OLD' };
+    const older = { ...facts, publicKey: 'OLDER', expiresAt: 50 };
     const long = { ...imported, publicKey: 'LONG', expiresAt: 300 };
     for (const copy of [old, older])
       given(long, trusted)

@@ -40,15 +40,13 @@ const mail: fc.Arbitrary<MailFacts> = fc
     fields,
   })
   .map(({ fields: known, ...facts }) => ({
-    ...{
-      listener: 'inside',
-      peerTls: false,
-      whyNotOurs: facts.author === null ? 'a stranger' : '',
-      isBounce: false,
-      senderIsOurs: true,
-      senderEnrolled: false,
-      sensitivity: null,
-    },
+    listener: 'inside',
+    peerTls: false,
+    whyNotOurs: facts.author === null ? 'a stranger' : '',
+    isBounce: false,
+    senderIsOurs: true,
+    senderEnrolled: false,
+    sensitivity: null,
     ...facts,
     header: (name: string) => known[name.toLowerCase()] ?? [],
   }));

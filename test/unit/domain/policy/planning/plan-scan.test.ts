@@ -19,7 +19,10 @@ function outcomeOf(
 ): string {
   const copy = { deliverTo: recipient, untouched: true, decrypt: false, verify: null, headerEdits: [] };
   const plan: RecipientPlan = {
-    ...{ recipient, rule: 'Incoming', end: { kind: 'delivered' }, reasons: [] },
+    recipient,
+    rule: 'Incoming',
+    end: { kind: 'delivered' },
+    reasons: [],
     copies: [{ ...copy, protection: UNPROTECTED }],
     asks: {
       acknowledge: false,

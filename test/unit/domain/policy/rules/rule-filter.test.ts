@@ -74,7 +74,8 @@ describe('the rules, evaluated for many recipients of one message', () => {
 
   it('read the message once for a rule that fails on the message alone', () => {
     const compiled = compileRules([...ABOUT_HEADER, LAST]);
-    const [sure, inDoubt] = [counting(), counting()];
+    const sure = counting();
+    const inDoubt = counting();
     for (const recipient of partners) {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
       assert.equal(candidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);

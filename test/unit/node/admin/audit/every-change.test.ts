@@ -43,8 +43,12 @@ const events = history
   )
   .map(({ fields, ...event }, i) => ({
     ...event,
-    ...{ position: BigInt(i + 1), atMs: i + 1, actor: 'cli', reason: '' },
-    ...{ schema: 1, payload: canonicalJson({ ...fields, at: i + 1 }) },
+    position: BigInt(i + 1),
+    atMs: i + 1,
+    actor: 'cli',
+    reason: '',
+    schema: 1,
+    payload: canonicalJson({ ...fields, at: i + 1 }),
   }));
 const log = {
   head: async () => ({ position: BigInt(events.length) }),

@@ -101,14 +101,17 @@ describe('without a majority', () => {
   const node = apart.members[1]!.node;
   const counts = (over: Partial<ShadowCounts>): Partial<GatewayStatus> => ({
     copies: {
-      ...{ mirrored: 0, unmirrored: 0, held: 7, adopted: 0, possibleDoubles: 0, takenOver: 0 },
-      ...{
-        returning: false,
-        leaving: false,
-        refusing: false,
-        heldFor: [{ node, messages: 7 }],
-        takeover: null,
-      },
+      mirrored: 0,
+      unmirrored: 0,
+      held: 7,
+      adopted: 0,
+      possibleDoubles: 0,
+      takenOver: 0,
+      returning: false,
+      leaving: false,
+      refusing: false,
+      heldFor: [{ node, messages: 7 }],
+      takeover: null,
       ...over,
     },
   });

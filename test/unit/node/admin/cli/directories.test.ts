@@ -47,9 +47,21 @@ it('names the limit of a numeric option', async () => {
 it('advises changing a rule that would match no one, before it explains how to confirm', async () => {
   const none = { count: 0, first: [] };
   const usersPreview = {
-    ...{ list: 'people', kind: 'people', size: 0, sizeBefore: 0, sample: null, withoutAddress: 0 },
-    ...{ added: none, changed: none, gone: none, losing: none, problems: none },
-    ...{ attributes: [], leftOut: [], idleRules: [], circles: [] },
+    list: 'people',
+    kind: 'people',
+    size: 0,
+    sizeBefore: 0,
+    sample: null,
+    withoutAddress: 0,
+    added: none,
+    changed: none,
+    gone: none,
+    losing: none,
+    problems: none,
+    attributes: [],
+    leftOut: [],
+    idleRules: [],
+    circles: [],
   };
   const preview = async (what: HaltReason['what']): Promise<string> => {
     const answer = {

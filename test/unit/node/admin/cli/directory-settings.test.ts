@@ -6,8 +6,11 @@ import { type DirectorySettings, directorySchema } from '#domain/users/directori
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const before = directorySchema.parse({
-  ...{ name: 'Office', servers: ['ldap://dc1.example.org'], startTls: true },
-  ...{ user: { dn: 'cn=reader', password: '' }, seats: { groups: ['Mail'], takesOver: true } },
+  name: 'Office',
+  servers: ['ldap://dc1.example.org'],
+  startTls: true,
+  user: { dn: 'cn=reader', password: '' },
+  seats: { groups: ['Mail'], takesOver: true },
 });
 
 async function changed(options: string[]): Promise<DirectorySettings | undefined> {

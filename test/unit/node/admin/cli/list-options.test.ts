@@ -40,7 +40,8 @@ describe('a long list in the CLI', () => {
       const n = Number(next);
       return { rows: answers[n] ?? [], next: n < 3 ? String(n + 1) : null };
     };
-    const [screen, all] = [await followCursor(1, ask), await followCursor(Infinity, ask)];
+    const screen = await followCursor(1, ask);
+    const all = await followCursor(Infinity, ask);
     assert.deepEqual([screen.rows, screen.isTruncated], [['a'], true]);
     assert.deepEqual([all.rows, all.isTruncated], [['a', 'b', 'c'], false]);
   });

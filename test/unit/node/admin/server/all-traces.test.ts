@@ -101,7 +101,8 @@ async function pages(traces: ClusterTraces, state: MailState | null, order: stri
 
 describe('a search across all gateways', () => {
   it('merges by time, page by page, and omits nothing', async () => {
-    const [first, second]: Record<string, MailParts>[] = [{}, {}];
+    const first: Record<string, MailParts> = {};
+    const second: Record<string, MailParts> = {};
     const all: string[] = [];
     for (let n = 0; n < 20; n++) {
       const id = `mail-${String(n).padStart(2, '0')}`;

@@ -17,11 +17,17 @@ function trialResult(expected: Change, ...times: number[]): DraftTestResult {
     mails: times.map((atMs) => [atMs, 1, `mail-${atMs}`]),
     changes: [expected],
     changed: times.map((atMs) => ({
-      ...{ atMs, spoolId: `mail-${atMs}`, recipient: 'bob@partner.example' },
-      ...{ change: 0, looksForKey: false },
+      atMs,
+      spoolId: `mail-${atMs}`,
+      recipient: 'bob@partner.example',
+      change: 0,
+      looksForKey: false,
     })),
     unknown: times.map((atMs) => ({
-      ...{ atMs, spoolId: `mail-${atMs}`, recipient: 'eve@partner.example', asked: 'x-project' },
+      atMs,
+      spoolId: `mail-${atMs}`,
+      recipient: 'eve@partner.example',
+      asked: 'x-project',
     })),
   };
 }

@@ -37,14 +37,24 @@ function gateway(mails: number[]): LocalQueue {
   const layout = dataLayout(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
   const states = mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
-    ...{ ...mail, queueId: mail.spoolId, queuedAtMs: atMs, held: false, lastAnswer: '451 later' },
+    ...mail,
+    queueId: mail.spoolId,
+    queuedAtMs: atMs,
+    held: false,
+    lastAnswer: '451 later',
     recipients: [{ address: to, state: 'waiting' }],
   }));
   writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
   const held = (): QuarantineRow[] =>
     mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
-      ...{ ...mail, holdId: mail.spoolId, heldAtMs: atMs, recipients: [to], sizeBytes: 1 },
-      ...{ reason: 'held by rule', rule: 'Look', kind: 'rule' },
+      ...mail,
+      holdId: mail.spoolId,
+      heldAtMs: atMs,
+      recipients: [to],
+      sizeBytes: 1,
+      reason: 'held by rule',
+      rule: 'Look',
+      kind: 'rule',
     }));
   const lists: Pick<LocalQueue, 'held' | 'queued'> = {
     held,
@@ -102,7 +112,8 @@ async function walk(list: Lists[keyof Lists], asked: object): Promise<string[]> 
 
 describe('the waiting messages of all gateways', () => {
   const all = upTo(60);
-  const [few, many] = [all.filter((n) => n % 5 === 0), all.filter((n) => n % 5 !== 0)];
+  const few = all.filter((n) => n % 5 === 0);
+  const many = all.filter((n) => n % 5 !== 0);
   const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(idOf);
 
   for (const [version, answering] of Object.entries({ current, earlier })) {

@@ -14,7 +14,13 @@ import {
 
 const by = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
 const STAYS: DrainState = {
-  ...{ draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0, waitsFor: '' },
+  draining: false,
+  left: 0,
+  inLine: 0,
+  queued: 0,
+  held: 0,
+  handedOver: 0,
+  waitsFor: '',
 };
 
 let cluster: RecordedCluster;

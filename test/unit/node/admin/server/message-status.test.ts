@@ -13,7 +13,9 @@ import {
 import type { JournalName } from '#node/storage/trace/journal.ts';
 import { journals, MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
-const [ANN, BOB, ARCHIVE] = ['ann@a.example', 'bob@b.example', 'archive@example.org'];
+const ANN = 'ann@a.example';
+const BOB = 'bob@b.example';
+const ARCHIVE = 'archive@example.org';
 
 const read = (journal: JournalName, record: object): TraceRecord =>
   readTraceLine(journal, JSON.stringify(record)) ?? assert.fail(journal);
@@ -23,7 +25,12 @@ const decided = (atMs: number, ...recipients: object[]): TraceRecord =>
     ...journals.protect[0],
     atMs,
     recipients: recipients.map((recipient) => ({
-      ...{ recipient: ANN, rule: null, reasons: [], end: 'delivered', why: '', copies: [copy(ANN)] },
+      recipient: ANN,
+      rule: null,
+      reasons: [],
+      end: 'delivered',
+      why: '',
+      copies: [copy(ANN)],
       ...recipient,
     })),
   });

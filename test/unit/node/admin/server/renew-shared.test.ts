@@ -45,13 +45,11 @@ async function pair() {
   };
   function gateway(name: string, order = issue, aheadMs = 0): () => Promise<void> {
     const job = createSharedRenewalJob({
-      ...{
-        ledger,
-        models,
-        gateway: name,
-        log: pino({ level: 'silent' }),
-        nowMs: () => state.nowMs + aheadMs,
-      },
+      ledger,
+      models,
+      gateway: name,
+      log: pino({ level: 'silent' }),
+      nowMs: () => state.nowMs + aheadMs,
       keys: {
         seal: async () =>
           ({

@@ -18,8 +18,14 @@ function row(number: number, isHolder: boolean, more: Partial<AddressReport> = {
     cidr,
   }));
   const report: AddressReport = {
-    ...{ service: { addresses: [ADDRESS], priority: 100 }, local, listeners: [smtp('0.0.0.0')] },
-    ...{ isManaged: true, hasKeepalived: true, standing: 'ready', problem: null, ...more },
+    service: { addresses: [ADDRESS], priority: 100 },
+    local,
+    listeners: [smtp('0.0.0.0')],
+    isManaged: true,
+    hasKeepalived: true,
+    standing: 'ready',
+    problem: null,
+    ...more,
   };
   return { name: `gw-${number}`, isThis: number === 1, report };
 }

@@ -23,7 +23,11 @@ function read(journal: 'protect' | 'send', record: object): TraceRecord {
 
 function decided(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
   const recipients = USERS.map((recipient) => ({
-    ...{ recipient, rule: null, reasons: [], end, why: '' },
+    recipient,
+    rule: null,
+    reasons: [],
+    end,
+    why: '',
     copies: [{ queueId: queueIdOf(recipient), deliverTo: recipient, protection: 'clear' }],
   }));
   return read('protect', { ...journals.protect[0], atMs, recipients });

@@ -54,7 +54,10 @@ function trialResult(
   const view = {
     mail,
     recipients: [{ ...recipient, impossibleBecause: {}, tls: { level: 'dane', cause: '' } }],
-    ...{ others: [], past: [], isPortalCopy: false, wordsGiven: [] },
+    others: [],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
   } as unknown as DecisionView;
   const compiled = compileRuleSet(published);
   const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA };
@@ -129,7 +132,9 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
       attachments: [],
     },
     recipients: [facts(bob), facts('carol@partner.example')],
-    ...{ past: [], isPortalCopy: false, wordsGiven: [] },
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
   } as unknown as DecisionView;
   const compiled = compileRuleSet(ruleSet);
   const place = { organisation: 'first', position: '1' };

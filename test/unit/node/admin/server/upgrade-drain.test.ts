@@ -41,7 +41,11 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     for (const event of await cluster.ledger.readStream(UPGRADE_STREAM)) models.upgrade.apply(event);
   }
   const parts = {
-    ...{ layout, models, feed: { reached }, settings: { node: 'b' }, log: pino({ level: 'silent' }) },
+    layout,
+    models,
+    feed: { reached },
+    settings: { node: 'b' },
+    log: pino({ level: 'silent' }),
     ledger: { ...cluster.ledger, head: async () => ({}) },
     others: { drain: async () => ({ draining: true, left: 0 }) },
   } as unknown as DrainDeps;

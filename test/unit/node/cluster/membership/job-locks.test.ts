@@ -20,7 +20,8 @@ it('has one holder, is only read while it is held, and is taken over from a non-
     t.after(() => lease.close());
     return lease;
   };
-  const [a, b] = [leaseOf('a'), leaseOf('b')];
+  const a = leaseOf('a');
+  const b = leaseOf('b');
   await Promise.all([a.start(), b.start()]);
   assert.deepEqual(await Promise.all([a.leads('crl'), b.leads('crl'), a.leads('crl')]), [true, false, true]);
   writing = 0;

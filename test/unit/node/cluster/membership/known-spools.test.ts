@@ -20,19 +20,18 @@ const cluster = mkdtempSync(join(tmpdir(), 'sealgate-spools-'));
 after(() => rmSync(cluster, { recursive: true }));
 
 const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMember => ({
-  ...{
-    node,
-    name: node,
-    role: 'voter',
-    site: '',
-    peerAddress: '',
-    alive: true,
-    ackedPosition: null,
-    twinHosts: [],
-    version: '',
-    reads: 1,
-  },
-  ...{ spoolEpoch, spoolOwner },
+  node,
+  name: node,
+  role: 'voter',
+  site: '',
+  peerAddress: '',
+  alive: true,
+  ackedPosition: null,
+  twinHosts: [],
+  version: '',
+  reads: 1,
+  spoolEpoch,
+  spoolOwner,
 });
 
 describe('the known spool claims', () => {

@@ -10,7 +10,13 @@ import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluste
 
 const MINUTE_MS = 60_000;
 const EMPTY: DrainState = {
-  ...{ draining: true, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0, waitsFor: '' },
+  draining: true,
+  left: 0,
+  inLine: 0,
+  queued: 0,
+  held: 0,
+  handedOver: 0,
+  waitsFor: '',
 };
 
 let cluster: RecordedCluster;
@@ -19,7 +25,8 @@ let nowMs: number;
 
 beforeEach(async () => {
   cluster = await recordedCluster('a', 'b');
-  [mails, nowMs] = [EMPTY, 0];
+  mails = EMPTY;
+  nowMs = 0;
 });
 afterEach(() => cluster.close());
 
@@ -36,13 +43,11 @@ async function beginDeparture(aim: DepartureGoal): Promise<Departure> {
 
 const createJob = (): OwnDeparture =>
   new OwnDeparture({
-    ...{
-      node: 'b',
-      ledger: cluster.ledger,
-      log: createProcessLog('test'),
-      getDrainState: async () => mails,
-      nowMs: () => nowMs,
-    },
+    node: 'b',
+    ledger: cluster.ledger,
+    log: createProcessLog('test'),
+    getDrainState: async () => mails,
+    nowMs: () => nowMs,
   });
 
 const kinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);

@@ -11,8 +11,14 @@ const authorities = { gateway: ca, peer: ca, client: ca };
 export const REASON = 'old machine';
 
 const factsOf = (node: string): MemberDetails => ({
-  ...{ node, name: node, publicKey: node, nodeKey: node, site: '', peerAddress: `${node}:1` },
-  ...{ etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
+  node,
+  name: node,
+  publicKey: node,
+  nodeKey: node,
+  site: '',
+  peerAddress: `${node}:1`,
+  etcdClient: `https://${node}:2`,
+  etcdPeer: `https://${node}:3`,
 });
 
 export interface RecordedCluster {

@@ -16,14 +16,20 @@ let departure: Departure | null;
 let seen: ObservedCluster;
 
 const member = (node: string, over: Partial<ObservedMember> = {}): ObservedMember => ({
-  ...{ node, name: node, role: 'gateway', alive: true, behind: 0, engine: null },
+  node,
+  name: node,
+  role: 'gateway',
+  alive: true,
+  behind: 0,
+  engine: null,
   ...over,
 });
 const founder = member('a', { role: 'voter' });
 
 beforeEach(async () => {
   cluster = await recordedCluster('a', 'b', 'c');
-  [nowMs, departure] = [0, null];
+  nowMs = 0;
+  departure = null;
   locks.clear();
   const members = [founder, member('b'), member('c')];
   seen = { mode: 'client', members, writable: true, reason: '', settling: '' };
@@ -49,7 +55,10 @@ async function asked(withoutDrain = false): Promise<void> {
 const locks = new Map<string, string>();
 const createJob = (node = 'a', observe = async () => seen): ReplacementJob =>
   new ReplacementJob({
-    ...{ node, ledger: cluster.ledger, log: createProcessLog('test'), nowMs: () => nowMs },
+    node,
+    ledger: cluster.ledger,
+    log: createProcessLog('test'),
+    nowMs: () => nowMs,
     gateways: {
       get departure() {
         return departure;

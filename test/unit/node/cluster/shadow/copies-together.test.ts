@@ -52,7 +52,10 @@ function holderOf(t: TestContext, ownId = '') {
     const given = await routes
       .find((route) => route.method === method)!
       .handle({
-        ...{ from: 'a', path: path.split('/').slice(2), query: new URLSearchParams(), headers },
+        from: 'a',
+        path: path.split('/').slice(2),
+        query: new URLSearchParams(),
+        headers,
         body: body instanceof Readable ? body : Readable.from([body]),
       });
     return { ...bare(given.status), headers: given.headers ?? {} };
@@ -139,7 +142,10 @@ describe('concurrent copies', () => {
 describe('a holder that receives a batch of copies', () => {
   const [first, second] = mailsOf(2).map(({ id }) => id) as [string, string];
   const asked = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
-    ...{ method: 'POST', path: '/shadow/copies', body, timeoutMs: HOLDER_TIMEOUT_MS },
+    method: 'POST',
+    path: '/shadow/copies',
+    body,
+    timeoutMs: HOLDER_TIMEOUT_MS,
     headers: { [EPOCH_HEADER]: '1', [COPIES_HEADER]: copies },
   });
 

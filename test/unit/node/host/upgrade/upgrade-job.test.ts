@@ -18,8 +18,13 @@ import { DONE } from '#node/host/upgrade/upgrade-steps.ts';
 
 const POLL_MS = 2000;
 const WELL: GatewayFacts = {
-  ...{ version: '1.0', unwell: '', acceptsMail: true, isDrained: false },
-  ...{ makesCopies: true, offers: ['2.0'], isInstalling: false },
+  version: '1.0',
+  unwell: '',
+  acceptsMail: true,
+  isDrained: false,
+  makesCopies: true,
+  offers: ['2.0'],
+  isInstalling: false,
 };
 
 class FakeGateway {
@@ -46,7 +51,10 @@ class FakeGateway {
 
 const surveyOf = (all: readonly FakeGateway[]): Survey => ({
   members: all.map(({ name, role, isUp, facts }) => ({
-    ...{ node: name, name, role, alive: isUp },
+    node: name,
+    name,
+    role,
+    alive: isUp,
     facts: isUp && role !== 'witness' ? facts : null,
   })),
   busy: '',
@@ -63,7 +71,11 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
     upgrade = decision.events.reduce(upgradeDecider.evolve, upgrade);
   }
   const createPorts = (gateway: FakeGateway): JobPorts => ({
-    ...{ node: gateway.name, name: gateway.name, version: gateway.facts.version, record, nowMs: Date.now },
+    node: gateway.name,
+    name: gateway.name,
+    version: gateway.facts.version,
+    record,
+    nowMs: Date.now,
     installer: {
       isAvailable: () => true,
       offers: async () => [],

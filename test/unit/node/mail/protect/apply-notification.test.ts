@@ -22,7 +22,10 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
   const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
   const emails: SystemMail[] = [];
   const handle = createNoteHandler({
-    ...{ node: 'gateway-1', hostname: 'gateway.example.org', nowMs: () => atMs, settings: {} },
+    node: 'gateway-1',
+    hostname: 'gateway.example.org',
+    nowMs: () => atMs,
+    settings: {},
     models: { people: users, pdf, notices, policy, erasures, webmail },
     ledger: memoryLedger(),
     journal: { write() {} },

@@ -10,7 +10,10 @@ function compose(code: string): Promise<Uint8Array[]> {
     return buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en');
   };
   return composeNotice({ header: { session: { receivedAtMs: 0 } } } as never, { callMain } as never, {
-    ...{ kind: 'newMessage', language: 'en', from: 'alice@example.org', to: 'mia@client.example' },
+    kind: 'newMessage',
+    language: 'en',
+    from: 'alice@example.org',
+    to: 'mia@client.example',
     content: { subject: 'A message', text: 'Hello' },
     messageId: '<1@example.org>',
     sign: { method: 'smime' },

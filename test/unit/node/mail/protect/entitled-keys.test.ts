@@ -10,9 +10,13 @@ import type { Deliveries } from '#node/storage/trace/deliveries.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const [anna, maidenName, carol] = ['anna@example.org', 'anna.old@example.org', 'carol@example.org'];
-const [annaMaria, renamed] = ['anna-maria@example.org', 'carol.first@example.org'];
-const [dora, eve] = ['dora@example.org', 'eve@example.org'];
+const anna = 'anna@example.org';
+const maidenName = 'anna.old@example.org';
+const carol = 'carol@example.org';
+const annaMaria = 'anna-maria@example.org';
+const renamed = 'carol.first@example.org';
+const dora = 'dora@example.org';
+const eve = 'eve@example.org';
 const DOMAIN = 'domain-confidentiality-authority@example.org';
 const CAROL_JOINED_MS = 100;
 

@@ -32,7 +32,8 @@ it('sends sign-in codes while the log accepts no changes', async () => {
   let isAway = true;
   const key = boxPrivateKey(privateKey);
   const stop = startSubmissionImport({
-    ...{ layout: { webmailSubmissions: folder }, log: pino({ level: 'silent' }) },
+    layout: { webmailSubmissions: folder },
+    log: pino({ level: 'silent' }),
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { findAccountByName: () => ({}) } },
     async handleNote({ note }: Note) {

@@ -18,8 +18,15 @@ class Waiting extends Map<string, DeferredMessage> {
 }
 
 const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
-  ...{ line: '', nextAtMs: NOW, held: false, heldUntilMs: Number.POSITIVE_INFINITY },
-  ...{ unreachable: null, deadlineMs: NOW + 100 * HOUR, asksFor: [], isCancelled: false, ...given },
+  line: '',
+  nextAtMs: NOW,
+  held: false,
+  heldUntilMs: Number.POSITIVE_INFINITY,
+  unreachable: null,
+  deadlineMs: NOW + 100 * HOUR,
+  asksFor: [],
+  isCancelled: false,
+  ...given,
 });
 
 function queueOf(mails: Record<string, Partial<DeferredMessage>>) {

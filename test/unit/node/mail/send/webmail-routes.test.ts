@@ -18,7 +18,10 @@ import { Sealer } from '#node/storage/spool/sealed-file.ts';
 const END_MS = 90_000;
 const headerFor = (server: string): QueueHeader =>
   ({
-    ...{ v: 1, queueId: 'mail', kind: 'mail', createdAtMs: 0 },
+    v: 1,
+    queueId: 'mail',
+    kind: 'mail',
+    createdAtMs: 0,
     webmail: { server, delivery: { item: { expiresAtMs: END_MS } }, headerBytes: 0, beside: ['mail.two'] },
   }) as unknown as QueueHeader;
 
@@ -77,7 +80,9 @@ describe('a message that follows one for a mailbox', () => {
     const ports = {
       enqueueFollowUps: async (mails: readonly FollowUpMessage[]) =>
         void queued.push(...mails.map(({ header }) => header)),
-      ...{ progress: { notify() {} }, now: () => END_MS, log: createProcessLog('test') },
+      progress: { notify() {} },
+      now: () => END_MS,
+      log: createProcessLog('test'),
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
     const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);

@@ -53,7 +53,9 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   const notes: Note[] = [];
   const session = { id: 'one', mailbox: MAILBOX, network: '' };
   const parts = {
-    ...{ store, receiver: () => ({}), failed: { succeeded: () => {} } },
+    store,
+    receiver: () => ({}),
+    failed: { succeeded: () => {} },
     writeNote: (note: Note) => void notes.push(note),
   };
   const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);

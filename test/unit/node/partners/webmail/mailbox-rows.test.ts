@@ -19,7 +19,12 @@ const isKept = (
 const time = fc.integer({ min: 1, max: 4 });
 const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined });
 const lockOf = (box: number) => ({
-  ...{ v: 1, salt: 'A'.repeat(22), memoryKib: 65_536, passes: 3, lanes: 1, isMade: true },
+  v: 1,
+  salt: 'A'.repeat(22),
+  memoryKib: 65_536,
+  passes: 3,
+  lanes: 1,
+  isMade: true,
   box: String(box).padStart(40, 'x'),
 });
 

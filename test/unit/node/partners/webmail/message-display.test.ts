@@ -9,15 +9,17 @@ import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { textHtml } from '#node/partners/webmail/pages/message-body.ts';
 
 const header: MessageHeader = {
-  ...{
-    v: 1,
-    from: 'Jörg Müller <jm@example.org>',
-    to: 'Mia <mia@client.example>',
-    cc: '',
-    atMs: 0,
-    sizeBytes: 1,
-  },
-  ...{ subject: 'Vertrag Hafenstraße', files: 1, fileNames: ['Grundriß.PDF'], writer: '', messageId: '' },
+  v: 1,
+  from: 'Jörg Müller <jm@example.org>',
+  to: 'Mia <mia@client.example>',
+  cc: '',
+  atMs: 0,
+  sizeBytes: 1,
+  subject: 'Vertrag Hafenstraße',
+  files: 1,
+  fileNames: ['Grundriß.PDF'],
+  writer: '',
+  messageId: '',
 };
 
 describe('a search', () => {
@@ -76,7 +78,8 @@ describe('plain text', () => {
 
 describe("a day in the organisation's time zone", () => {
   it('begins at its midnight', () => {
-    const [atMs, nowMs] = [Date.UTC(2026, 6, 3, 22, 30), Date.UTC(2026, 6, 4, 8)];
+    const atMs = Date.UTC(2026, 6, 3, 22, 30);
+    const nowMs = Date.UTC(2026, 6, 4, 8);
     assert.equal(formatRelativeDay('en', atMs, nowMs, 'Europe/Berlin'), '00:30');
     assert.equal(formatRelativeDay('en', atMs, nowMs, 'Europe/London'), 'yesterday');
   });

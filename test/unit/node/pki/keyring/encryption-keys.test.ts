@@ -37,7 +37,8 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
   }) as unknown as ReadModels;
 
 it('never encrypts to a revoked certificate, whoever trusts it', async () => {
-  const [imported, other] = [known('imported', 'trusted'), known('other', 'by-path')];
+  const imported = known('imported', 'trusted');
+  const other = known('other', 'by-path');
   const revoked = new Set<string>();
   const validator = {
     isRevoked: async ({ facts }: KnownCertificate) => revoked.has(facts.sha256),

@@ -36,7 +36,10 @@ it('a gateway with such a copy reports which trust is missing while it lacks the
     );
   let hasKey = false;
   const job = new MasterKeyJob({
-    ...{ node: 'copy', ledger, log: pino({ level: 'silent' }), leads: async () => false },
+    node: 'copy',
+    ledger,
+    log: pino({ level: 'silent' }),
+    leads: async () => false,
     token: new OwnToken({ node: 'copy', ledger, hsm }),
     clusterKey: { settle: async () => hasKey },
   } as unknown as MasterKeyJobPorts);

@@ -10,7 +10,8 @@ import { certificateImported, recorded } from '#test/support/projections/history
 
 const PARTNERS = 5_000;
 const ca = root();
-const [ann, ben] = [userCertificate(ca).certificate, userCertificate(ca).certificate];
+const ann = userCertificate(ca).certificate;
+const ben = userCertificate(ca).certificate;
 const { sha256, der, notAfterMs } = ca.certificate;
 const facts = {
   authorityId: 'internal',

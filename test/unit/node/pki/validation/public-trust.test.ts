@@ -195,7 +195,8 @@ describe("an operator's decision", () => {
 
   it('to distrust a root is not undone by a validation that was under way', async () => {
     const { problemOf, run, validate } = stage(top, other);
-    const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const asked = Promise.withResolvers<void>();
+    const response = Promise.withResolvers<void>();
     const { statusOf } = validate;
     validate.statusOf = (request) => {
       asked.resolve();

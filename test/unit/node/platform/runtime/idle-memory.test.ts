@@ -8,7 +8,9 @@ import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/id
  */
 function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
-  let [second, usedMs, allocatedMb] = [0, 0, needsMb + 10];
+  let second = 0;
+  let usedMs = 0;
+  let allocatedMb = needsMb + 10;
   const given: number[] = [];
   releaseMemoryWhenIdle(earlyMs, {
     usedMs: () => usedMs,

@@ -42,10 +42,8 @@ describe('a file of long texts', () => {
     const texts = putAll(first);
     const saved = first.save();
     putAll(first); // Not included in the snapshot.
-    const [next, reader] = [
-      openTextFile(path, { isPersistent: true }),
-      openTextFile(path, { isPersistent: false }),
-    ];
+    const next = openTextFile(path, { isPersistent: true });
+    const reader = openTextFile(path, { isPersistent: false });
     for (const file of [reader, next]) {
       file.restore(saved);
       assertHas(file, [...texts, ...putAll(file)]);
@@ -113,7 +111,8 @@ describe('read models with such a file', () => {
       certificateImported('aa', { der }),
       certificateImported('bb', { der: text(900) }),
     );
-    const [there, here] = [new ReadModels(openTextFile(path, { isPersistent: true })), new ReadModels()];
+    const there = new ReadModels(openTextFile(path, { isPersistent: true }));
+    const here = new ReadModels();
     for (const models of [there, here]) for (const event of events) models.apply(event);
     const again = new ReadModels(openTextFile(path, { isPersistent: false }));
     again.restore(structuredClone(there.save()));

@@ -144,7 +144,8 @@ describe('the listing', () => {
   });
 
   it('lists untried messages by ID, and omits delivered messages and damaged lines', async () => {
-    const [first, second] = [await folder.queue(), await folder.queue()];
+    const first = await folder.queue();
+    const second = await folder.queue();
     const path = journalPath(folder.layout);
     rmSync(folder.layout.queueState, { recursive: true, force: true });
     assert.deepEqual([...listQueue(folder.layout).fresh].sort(), [first, second].sort());

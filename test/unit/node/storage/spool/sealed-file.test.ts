@@ -166,7 +166,8 @@ describe('a sealed file', () => {
   it('decrypts a medium file once, while memory for it is left, and a large one on every read', async () => {
     const medium = sealed({}, [Buffer.alloc(63 * CHUNK_BYTES)]);
     const isKept = ({ octets }: OpenedFile<unknown>): boolean => {
-      const [first, second] = [[...octets.chunks()], [...octets.chunks()]];
+      const first = [...octets.chunks()];
+      const second = [...octets.chunks()];
       return first.every((piece, n) => piece.buffer === second[n]!.buffer);
     };
     const files: OpenedFile<unknown>[] = [];

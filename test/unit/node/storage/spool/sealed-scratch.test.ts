@@ -85,7 +85,8 @@ describe('a sealed scratch file', () => {
   });
 
   it('fails after it is closed, rather than read another file', () => {
-    const [closed, next] = [createSealedScratch(folder), createSealedScratch(folder)];
+    const closed = createSealedScratch(folder);
+    const next = createSealedScratch(folder);
     closed.write(Buffer.alloc(2 * MIB));
     const octets = closed.octets();
     closed.close();

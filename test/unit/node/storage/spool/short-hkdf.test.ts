@@ -8,8 +8,10 @@ const octets = (seed: string, count: number): Buffer =>
 
 test('matches OpenSSL for every length of salt, secret, info and result', () => {
   for (let n = 0; n < 400; n++) {
-    const [secret, salt] = [octets(`secret ${n}`, 1 + (n % 128)), octets(`salt ${n}`, n % 131)];
-    const [info, sizeBytes] = ['i'.repeat(n % 96), 1 + (n % 101)];
+    const secret = octets(`secret ${n}`, 1 + (n % 128));
+    const salt = octets(`salt ${n}`, n % 131);
+    const info = 'i'.repeat(n % 96);
+    const sizeBytes = 1 + (n % 101);
     const wanted = Buffer.from(hkdfSync('sha256', secret, salt, info, sizeBytes));
     assert.deepEqual(shortHkdf(secret, salt, info, sizeBytes), wanted, `case ${n}`);
   }

@@ -149,7 +149,10 @@ export function createCloudApi(
       if (nowMs() > deadlineMs)
         throw new CloudFailure('other', 'reading took more than an hour: set a filter');
       const result = await fetch.exchange({
-        ...{ url, redirects: 'none', timeoutMs: REQUEST_TIMEOUT_MS, bytesMax: RESPONSE_BYTES_MAX },
+        url,
+        redirects: 'none',
+        timeoutMs: REQUEST_TIMEOUT_MS,
+        bytesMax: RESPONSE_BYTES_MAX,
         ...(authority !== null && { trust: authority }),
         ...(await request()),
       });

@@ -85,7 +85,8 @@ export function toDirectoryEntries({ users, groups }: CloudContents) {
     const addresses = [...group.addresses];
     const dns: string[] = [];
     for (const id of ids) {
-      const [user, nested] = [usersById.get(id), groupsById.get(id)];
+      const user = usersById.get(id);
+      const nested = groupsById.get(id);
       if (user) {
         inGroups.add(user);
         dns.push(userDn(user));
@@ -102,7 +103,8 @@ export function toDirectoryEntries({ users, groups }: CloudContents) {
     .map((user) =>
       toEntry(userDn(user), user.addresses, {
         ...user.attributes,
-        ...{ entryUUID: user.id, displayName: user.name },
+        entryUUID: user.id,
+        displayName: user.name,
         userAccountControl: user.state === 'active' ? null : ACCOUNT_DISABLED,
       }),
     );

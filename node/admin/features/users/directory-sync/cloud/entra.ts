@@ -62,9 +62,13 @@ export function entraProtocol(cloud: Entra): CloudProtocol {
     };
   };
   return {
-    ...{ apiUrl, tokenUrl, permissions: PERMISSIONS },
+    apiUrl,
+    tokenUrl,
+    permissions: PERMISSIONS,
     grant: (nowMs) => ({
-      ...{ grant_type: 'client_credentials', client_id: clientId, scope: `${apiUrl}/.default` },
+      grant_type: 'client_credentials',
+      client_id: clientId,
+      scope: `${apiUrl}/.default`,
       ...clientAuthentication(nowMs),
     }),
     signInFailure(error, description) {
@@ -85,8 +89,13 @@ export function entraProtocol(cloud: Entra): CloudProtocol {
 
 /** Graph's properties, by the attribute's name in Active Directory. */
 const ATTRIBUTES = {
-  ...{ department: 'department', title: 'jobTitle', employeeType: 'employeeType', company: 'companyName' },
-  ...{ physicalDeliveryOfficeName: 'officeLocation', l: 'city', co: 'country' },
+  department: 'department',
+  title: 'jobTitle',
+  employeeType: 'employeeType',
+  company: 'companyName',
+  physicalDeliveryOfficeName: 'officeLocation',
+  l: 'city',
+  co: 'country',
 };
 /** For additional attributes, by lower-case name. Any other name is taken to be Graph's. */
 const PROPERTIES = new Map([
@@ -97,7 +106,10 @@ const PROPERTIES = new Map([
 const text = z.string().nullish();
 const addressFields = { id: z.string().min(1), mail: text, proxyAddresses: z.array(z.string()).nullish() };
 const userSchema = z.looseObject({
-  ...{ ...addressFields, displayName: text, userType: text, accountEnabled: z.boolean().nullish() },
+  ...addressFields,
+  displayName: text,
+  userType: text,
+  accountEnabled: z.boolean().nullish(),
   onPremisesExtensionAttributes: z.record(z.string(), z.unknown()).nullish(),
   employeeOrgData: z.object({ division: text, costCenter: text }).nullish(),
 });
@@ -262,7 +274,8 @@ async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuer
     const members = response.status === 200 ? await readAllMembers(response) : [];
     if (members.length === 0 && hidden.has(id)) hiddenGroups.push(hidden.get(id)?.displayName ?? id);
     return members.map(({ id, mail, '@odata.type': type }) => ({
-      ...{ id, isGroup: type === '#microsoft.graph.group' },
+      id,
+      isGroup: type === '#microsoft.graph.group',
       address: (type === '#microsoft.graph.orgContact' && mail) || undefined,
     }));
   };

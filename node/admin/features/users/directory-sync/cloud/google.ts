@@ -50,7 +50,9 @@ export function googleProtocol(cloud: Extract<CloudDirectory, { provider: 'googl
   const { account, keyId, key } = parseGoogleCredential(cloud.secret);
   const claims = { iss: account, sub: cloud.admin, scope: SCOPES.join(' '), aud: tokenUrl };
   return {
-    ...{ apiUrl, tokenUrl, signInFailure },
+    apiUrl,
+    tokenUrl,
+    signInFailure,
     permissions: 'enable the Admin SDK API, and give the administrator a role that may read users and groups',
     grant: (nowMs) => ({
       grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
@@ -66,7 +68,11 @@ const aliases = {
   nonEditableAliases: z.array(z.string()).default([]),
 };
 const userSchema = z.object({
-  ...{ id: z.string().min(1), primaryEmail: z.string(), ...aliases, suspended: flag, archived: flag },
+  id: z.string().min(1),
+  primaryEmail: z.string(),
+  ...aliases,
+  suspended: flag,
+  archived: flag,
   name: z.object({ fullName: text, givenName: text, familyName: text }).default({}),
   orgUnitPath: text,
   organizations: z.array(z.record(z.string(), z.unknown())).default([]),
@@ -109,12 +115,20 @@ function toCloudUser(user: z.infer<typeof userSchema>): CloudUser {
   const { id, name, organizations, phones, orgUnitPath } = user;
   const job = organizations.find(({ primary }) => primary === true) ?? organizations[0] ?? {};
   return {
-    ...{ id, name: name.fullName ?? '', state: user.suspended || user.archived ? 'disabled' : 'active' },
+    id,
+    name: name.fullName ?? '',
+    state: user.suspended || user.archived ? 'disabled' : 'active',
     addresses: [user.primaryEmail, ...user.aliases, ...user.nonEditableAliases],
     attributes: {
-      ...{ department: job.department, title: job.title, company: job.name, employeeType: job.description },
-      ...{ costCenter: job.costCenter, location: job.location, orgUnitPath },
-      ...{ givenName: name.givenName, sn: name.familyName },
+      department: job.department,
+      title: job.title,
+      company: job.name,
+      employeeType: job.description,
+      costCenter: job.costCenter,
+      location: job.location,
+      orgUnitPath,
+      givenName: name.givenName,
+      sn: name.familyName,
       mobile: phones.filter(({ type }) => type?.endsWith('mobile')).map(({ value }) => value),
     },
   };
@@ -132,7 +146,8 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
   };
   const users = (await listAll('users', userSchema, peopleFilter)).map(toCloudUser);
   const listed = (await listAll('groups', groupSchema, groupsFilter)).map((group) => ({
-    ...{ id: group.id, name: group.name || group.email },
+    id: group.id,
+    name: group.name || group.email,
     addresses: [group.email, ...group.aliases, ...group.nonEditableAliases],
   }));
   const domainOf = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();

@@ -20,7 +20,8 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const { parts, by, stop } = await realParts();
   after(stop);
   const { models } = parts;
-  const [users, certificates] = [usersService(parts), certificatesService(parts)];
+  const users = usersService(parts);
+  const certificates = certificatesService(parts);
   const system = () => ({ ...by('cli'), actor: 'system' });
   await parts.authority.ensure(system());
   await users.addDomain({ domain: 'acme.example' }, by('olga'));

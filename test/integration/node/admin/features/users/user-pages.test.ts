@@ -35,7 +35,8 @@ guest@elsewhere.example;;Radiology;
 before(async () => {
   real = await realParts();
   const { parts, by } = real;
-  const [users, certificates] = [usersService(parts), certificatesService(parts)];
+  const users = usersService(parts);
+  const certificates = certificatesService(parts);
   await createOrganisationsService(parts).add({ name: 'town' }, by('cli'));
   await users.addDomain({ domain: 'town.example', organisation: 'town' }, by('cli'));
   for (const address of ['a.muster@example.org', 'anna@example.org', 'joanna@example.org'])

@@ -116,7 +116,8 @@ describe('a token', () => {
     for (const name of ['town', 'port'])
       await createOrganisationsService(serverA.deps).add({ name }, by('anna'));
     await serverA.addOperator('tom', ['administrator']);
-    const [ofTown, ofAll] = [await make(['all'], 'tom', 'town'), await make(['all'], 'tom')];
+    const ofTown = await make(['all'], 'tom', 'town');
+    const ofAll = await make(['all'], 'tom');
     assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
       (await call(ofTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
@@ -253,7 +254,8 @@ describe('an idempotency key', () => {
   });
 
   it('makes the second of two gateways wait', async () => {
-    const [inside, mayGoOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const inside = Promise.withResolvers<void>();
+    const mayGoOn = Promise.withResolvers<void>();
     around = {
       before() {
         inside.resolve();
@@ -288,7 +290,8 @@ describe('an idempotency key', () => {
 
 describe('the validity of a token', () => {
   it('ends when it is revoked or expires', async () => {
-    const [revoked, expiring] = [await make(['read']), await make(['read'])];
+    const revoked = await make(['read']);
+    const expiring = await make(['read']);
     await tokensService(serverA.deps).revoke({ id: revoked.id }, by('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
     serverA.advance(29 * DAY_MS);

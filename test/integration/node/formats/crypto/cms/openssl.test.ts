@@ -48,7 +48,8 @@ describe('signatures made here', () => {
 
 describe('separate certificates for signature and encryption', () => {
   it('are both sent, and the second is marked as preferred for replies (RFC 8551 §2.5.3)', async () => {
-    const [signer, answers] = [users.person('p-256'), users.person('rsa-2048').certificate];
+    const signer = users.person('p-256');
+    const answers = users.person('rsa-2048').certificate;
     const asked = {
       ...request(signer, { scheme: 'ecdsa', hash: 'sha256' }),
       otherCertificates: [answers.der, users.caDer, answers.der],

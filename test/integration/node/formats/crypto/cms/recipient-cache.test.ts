@@ -33,7 +33,8 @@ async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: Reci
 describe('a message that was already parsed for another recipient', () => {
   for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
     it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
-      const [cms, seen]: [Buffer, RecipientCache] = [enveloped(namedBy), {}];
+      const cms: Buffer = enveloped(namedBy);
+      const seen: RecipientCache = {};
       const results: unknown[] = [];
       for (const recipient of [...named, stranger])
         results.push([

@@ -139,7 +139,8 @@ describe('inline PGP', () => {
     );
     await fc.assert(
       fc.property(change, async ([a, b, how]) => {
-        const [from, to] = [Math.min(a, b), Math.max(a, b)];
+        const from = Math.min(a, b);
+        const to = Math.max(a, b);
         const middle = {
           cut: '',
           twice: clear.toString('latin1', from, to).repeat(2),

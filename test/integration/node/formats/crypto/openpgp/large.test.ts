@@ -161,7 +161,8 @@ describe('a large OpenPGP message', () => {
       [message, 2],
       [encrypted(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
     ] as const) {
-      let [made, closed] = [0, 0];
+      let made = 0;
+      let closed = 0;
       const write = (): never => {
         throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
       };

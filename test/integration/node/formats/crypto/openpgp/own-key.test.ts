@@ -31,7 +31,8 @@ describe('our own OpenPGP key', () => {
   it('is rejected if it is not a key, is public only, or has mismatched public and private parts', async () => {
     const make = async () =>
       (await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' })).privateKey;
-    const [keyA, keyB] = [await make(), await make()];
+    const keyA = await make();
+    const keyB = await make();
     await assert.rejects(ours.import(randomBytes(50)), { code: 'malformed' });
     await assert.rejects(ours.import(keyA.toPublic().write()), { code: 'malformed' });
     const packets = keyA.toPacketList();

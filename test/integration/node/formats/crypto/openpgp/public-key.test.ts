@@ -29,10 +29,8 @@ describe('public OpenPGP keys', () => {
   after(() => gpg.close());
 
   it('are read from armour and binary, several in one file, each with its own outcome', async () => {
-    const [a, b] = [
-      publicOf(await made()),
-      publicOf(await made({ userIDs: [{ email: 'bob@example.net' }] })),
-    ];
+    const a = publicOf(await made());
+    const b = publicOf(await made({ userIDs: [{ email: 'bob@example.net' }] }));
     const secret = await made();
     const broken = Uint8Array.from(b);
     broken.fill(0, 60, 70);

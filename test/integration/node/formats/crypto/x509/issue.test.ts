@@ -123,7 +123,8 @@ describe('the built-in CA', () => {
     const atMs = Date.now();
     const issue = (usage: 'sign' | 'encrypt') =>
       issueMailCertificate(request(ca, { usage, atMs }), softwareSigner(keys.rsa!));
-    const [signs, encrypts] = [await issue('sign'), await issue('encrypt')];
+    const signs = await issue('sign');
+    const encrypts = await issue('encrypt');
     inFolder((folder) => {
       const certutil = (...args: readonly string[]): string =>
         execFileSync('certutil', ['-d', folder, ...args], {

@@ -38,7 +38,8 @@ before(() => {
     make(name, [...by, ...names, '--keyUsage', 'digitalSignature,keyEncipherment,critical']);
   }
   const time = (atMs: number): string => `${new Date(atMs).toISOString().replace(/\D/g, '').slice(0, 14)}Z`;
-  const [now, later] = [time(Date.now()), time(Date.now() + 86_400_000)];
+  const now = time(Date.now());
+  const later = time(Date.now() + 86_400_000);
   writeFileSync(join(folder, 'list'), `update=${now}\nnextupdate=${later}\naddcert 11 ${now}\n`);
   run('crlutil', ['-G', '-n', 'ca', '-c', 'list', '-Z', 'SHA256', '-o', 'crl']);
 });
@@ -46,7 +47,8 @@ before(() => {
 it('certificates from certutil have a valid path, and the CRL from crlutil lists the revoked one', () => {
   const ca = certificateOf('ca');
   const list = toVerifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
-  const [anchors, intermediates] = [new CertificatePool([ca]), new CertificatePool()];
+  const anchors = new CertificatePool([ca]);
+  const intermediates = new CertificatePool();
   for (const [name, status] of Object.entries({ alice: 'good', bob: 'revoked' })) {
     const certificate = certificateOf(name);
     assert.deepEqual(certificateAddresses(certificate), [`${name}@partner.example`]);

@@ -29,7 +29,8 @@ import {
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { type Chain, type Row, testChains } from './chain-validators.ts';
 
-const [GOLD, SILVER] = ['1.2.3.1', '1.2.3.2'];
+const GOLD = '1.2.3.1';
+const SILVER = '1.2.3.2';
 const policies = (...types: string[]): DerNode =>
   extension(OID.certificatePolicies, sequence(...types.map((type) => sequence(oid(type)))));
 const mapping = (from: string, to: string): DerNode =>

@@ -15,8 +15,14 @@ let serial = 0;
 
 const ports = () => ({ ...pair.standby, outbox: { holds: () => false } }) as never;
 const firstMessage = () => ({
-  ...{ spoolId: `standby.1.M${++serial}`, sender: SENDER, recipient: `client-${serial}@partner.example` },
-  ...{ pairSender: null, messageId: '', subject: '', receivedAtMs: pair.voter.nowMs(), reset: false },
+  spoolId: `standby.1.M${++serial}`,
+  sender: SENDER,
+  recipient: `client-${serial}@partner.example`,
+  pairSender: null,
+  messageId: '',
+  subject: '',
+  receivedAtMs: pair.voter.nowMs(),
+  reset: false,
   commands: { reset: false, password: null },
   addresses: { replyTo: [], others: [] },
   signIn: ['password'],
@@ -32,7 +38,8 @@ afterEach(() => pair.heal());
 after(() => pair?.stop());
 
 it('gets a first PDF password and a first account without being put aside', async () => {
-  const [pdf, mailbox] = [createPdfPasswordHandler(ports()), mailboxHandler(ports())];
+  const pdf = createPdfPasswordHandler(ports());
+  const mailbox = mailboxHandler(ports());
   await pair.cut({ isFresh: true });
   assert.equal((await pdf(firstMessage())).kind, 'waits');
   const responses = await Promise.all([

@@ -264,7 +264,8 @@ describe("an external user's key that was found offline", () => {
     pair[side].models.partnerKeys.get(fingerprint)?.status;
 
   it('is usable at once, and stays so unless an operator distrusted it meanwhile', async () => {
-    const [kept, distrusted] = ['a'.repeat(40), 'b'.repeat(40)];
+    const kept = 'a'.repeat(40);
+    const distrusted = 'b'.repeat(40);
     const at = pair.voter.nowMs();
     await pair.cut();
     await importKey('voter', distrusted);
@@ -351,7 +352,9 @@ describe('a merge', () => {
     await pair.cut();
     const pdf = await on.pdf('standby', 'moved@partner.example');
     const { ledger, layout } = pair.voter;
-    const [{ vault }, { node }, nodeKey] = [ledger, await ledger.identity(), loadNodeKey(layout.keys)];
+    const { vault } = ledger;
+    const { node } = await ledger.identity();
+    const nodeKey = loadNodeKey(layout.keys);
     const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens: null }, false);
     const secrets = new ClusterSecrets(new VaultKeys(vault, clusterKey));
     const holders = [{ node, nodeKey: rawPublicKey(createPublicKey(nodeKey)) }];

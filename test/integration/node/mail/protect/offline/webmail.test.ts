@@ -312,7 +312,8 @@ describe('a webmail account that was opened offline', () => {
   it('leaves only the later of two unused invitations valid', async () => {
     const address = await begin(true);
     await pair.cut();
-    const [earlier, later] = [await open('voter', address), await open('standby', address)];
+    const earlier = await open('voter', address);
+    const later = await open('standby', address);
     await publish('voter');
     await publish('standby');
     const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed]);
@@ -365,7 +366,8 @@ describe('an existing webmail account without a majority', () => {
 
   it('keeps the messages delivered after its invitation was accepted, although the deadline passes on the other side', async () => {
     const registration = { ...DEFAULT_PDF_POLICY.registration, expiresAfterDays: 1, remindAfterDays: [] };
-    const [accepted, unused] = [await begin(true, { registration }), await begin(true, { registration })];
+    const accepted = await begin(true, { registration });
+    const unused = await begin(true, { registration });
     const account = await open('voter', accepted);
     await open('voter', unused);
     await publish('voter');
@@ -513,7 +515,8 @@ describe('seeded runs of both sides', () => {
       for (let n = 0; n < 25; n++) await pick(steps)(pick(['voter', 'standby'] as const), pick(addresses));
       await heal();
       await caughtUp('standby');
-      const [{ webmail }, other] = [pair.voter.models, pair.standby.models.webmail];
+      const { webmail } = pair.voter.models;
+      const other = pair.standby.models.webmail;
       assert.ok(used.length > 0);
       for (const { mailbox, publicKey, series } of used) {
         const account = webmail.findAccountByName(mailbox);

@@ -46,10 +46,8 @@ const context = (number: number, ...parts: Der[]): Der => tlv(0xa0 | number, ...
 const message = (id: number, operation: Der): Buffer => encodeDer(sequence(integer(id), operation));
 const equal = (value: string): Der => context(3, text('mail'), text(value));
 const search = (id: number, filter: Der): Buffer => {
-  const [scope, limits] = [
-    [enumerated(2), enumerated(0)],
-    [integer(0), integer(0)],
-  ];
+  const scope = [enumerated(2), enumerated(0)];
+  const limits = [integer(0), integer(0)];
   return message(id, tlv(0x63, text(''), ...scope, ...limits, boolean(false), filter, sequence()));
 };
 const startTls = message(7, tlv(0x77, tlv(0x80, Buffer.from(START_TLS))));

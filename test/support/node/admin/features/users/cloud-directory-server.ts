@@ -65,7 +65,12 @@ export type CloudDirectoryServer = Awaited<ReturnType<typeof cloudDirectoryServe
 
 export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
   const tls = keyAndCertificate(
-    ...['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-addext', 'subjectAltName=IP:127.0.0.1'],
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-addext',
+    'subjectAltName=IP:127.0.0.1',
   );
   const identity = keyAndCertificate('-newkey', 'rsa:2048');
   const certificate = new X509Certificate(identity);
@@ -155,18 +160,17 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
     if (resource === 'users')
       return page(
         state.users.map(({ id, mail, aliases = [], department = null, isDisabled, isGuest }) => ({
-          ...{
-            id,
-            mail,
-            department,
-            displayName: `User ${id}`,
-            userPrincipalName: `login-${id}@example.org`,
-          },
+          id,
+          mail,
+          department,
+          displayName: `User ${id}`,
+          userPrincipalName: `login-${id}@example.org`,
           proxyAddresses: mail
             ? [...aliases.map((alias) => `smtp:${alias}`), `SIP:sip-${mail}`, `SMTP:${mail}`]
             : [],
           accountEnabled: state.denied.has('User.Read.All') ? null : !isDisabled,
-          ...{ userType: isGuest ? 'Guest' : 'Member', mobilePhone: '+49 170 1234567' },
+          userType: isGuest ? 'Guest' : 'Member',
+          mobilePhone: '+49 170 1234567',
           onPremisesExtensionAttributes: { extensionAttribute1: null, extensionAttribute2: 'ward 3' },
         })),
       );
@@ -174,7 +178,10 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
     if (id === undefined)
       return page(
         listedGroups(url.searchParams.get('$filter')).map(({ id, name, mail = null, isHidden }) => ({
-          ...{ id, mail, displayName: name, visibility: isHidden ? 'HiddenMembership' : null },
+          id,
+          mail,
+          displayName: name,
+          visibility: isHidden ? 'HiddenMembership' : null,
         })),
       );
     const group = state.groups.find((candidate) => candidate.id === id);
@@ -209,7 +216,11 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
         state.users
           .filter(({ mail, isGuest }) => mail && !isGuest)
           .map(({ id, mail, aliases, department, isDisabled = false }) => ({
-            ...{ id, primaryEmail: mail, aliases, suspended: isDisabled, name: { fullName: `User ${id}` } },
+            id,
+            primaryEmail: mail,
+            aliases,
+            suspended: isDisabled,
+            name: { fullName: `User ${id}` },
             organizations: department && [{ department: 'Former' }, { department, primary: true }],
             phones: [{ type: 'mobile', value: '+49 170 1234567' }],
           })),
@@ -217,7 +228,9 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
     if (id === undefined)
       return page(
         listedGroups(url.searchParams.get('query')).map(({ id, name, mail }) => ({
-          ...{ id, name, email: mail ?? `${id}@example.org` },
+          id,
+          name,
+          email: mail ?? `${id}@example.org`,
         })),
       );
     const group = state.groups.find((candidate) => candidate.id === id);

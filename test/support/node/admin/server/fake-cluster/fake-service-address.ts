@@ -11,14 +11,12 @@ export function fakeServiceAddress(done: (name: string, by: Actor) => void): Adm
   const stateOf = (isHolder: boolean): GatewayAddressState => ({
     addresses: service.addresses,
     held: isHolder ? service.addresses : [],
-    ...{
-      interface: 'eth0',
-      namedInterface: null,
-      priority: 100,
-      isManaged: true,
-      standing: 'ready',
-      problem: null,
-    },
+    interface: 'eth0',
+    namedInterface: null,
+    priority: 100,
+    isManaged: true,
+    standing: 'ready',
+    problem: null,
     unreachable: isHolder ? [] : [{ setting: 'web', address: '127.0.0.1', port: 8080 }],
     withoutSmtp: [],
   });

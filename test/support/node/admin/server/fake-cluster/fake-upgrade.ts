@@ -21,9 +21,14 @@ export function fakeUpgrade(
       leftOut: [],
     }),
     plan: async ({ version = '0.2.0', withoutDrain }) => ({
-      ...{ version, witnesses, offers: ['0.2.0'] },
+      version,
+      witnesses,
+      offers: ['0.2.0'],
       turns: gateways.map((name) => ({
-        ...{ name, runs: '0.1.0', byHand: name === 'gw-1', pausesChanges: false },
+        name,
+        runs: '0.1.0',
+        byHand: name === 'gw-1',
+        pausesChanges: false,
         drain: withoutDrain ? 'pause' : 'hand-over',
       })),
       obstacles: version === '0.2.0' ? [] : [`${version} is not available on gw-2`],

@@ -88,19 +88,29 @@ export async function cutPair() {
 
   async function startStandby() {
     const journal = openOfflineJournal({
-      ...{ layout, limitMs: LIMIT_MS, nowMs, isSupported: async () => true },
+      layout,
+      limitMs: LIMIT_MS,
+      nowMs,
+      isSupported: async () => true,
       log: { readStream: line.readStream, status },
     });
     await journal.poll();
     const local = { ...line, offline: journal };
     const keysProcess = await runKeys(layout, { ...local, readStream: journal.readStream }, log);
     while (!(await eventLog.vault.get('webmail-names'))) await wait(10); // The last key that `keys` prepares.
-    const [keys, pdfKeys] = [createKeysClient(layout), createPdfKeysClient(layout)];
+    const keys = createKeysClient(layout);
+    const pdfKeys = createPdfKeysClient(layout);
     const ports = { keys, layout, node: 'standby', models: new ReadModels(), nowMs, log };
     const { ledger, feed, mergeJob } = await followLog({ ...ports, ledger: local });
     const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
     return {
-      ...{ ...ports, pdfKeys, ledger, feed, authority, journal, mergeJob },
+      ...ports,
+      pdfKeys,
+      ledger,
+      feed,
+      authority,
+      journal,
+      mergeJob,
       async stop() {
         const stopped = feed.stop();
         keys.close();

@@ -20,7 +20,8 @@ export interface RunningDirectory {
 
 export async function runningDirectory(keys: PublicKeysPort): Promise<RunningDirectory> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-directory-'));
-  const [cert, key] = [join(folder, 'tls.pem'), join(folder, 'tls.key')];
+  const cert = join(folder, 'tls.pem');
+  const key = join(folder, 'tls.key');
   const request = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=localhost'];
   const files = ['-keyout', key, '-out', cert, '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
   execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });

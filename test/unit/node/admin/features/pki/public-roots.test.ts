@@ -148,7 +148,8 @@ describe('the background job', () => {
   it("raises an alert for a week if an update removes the root of an external user's certificate", async () => {
     const store = storeWith(toRootList(...TEN));
     const issuing = intermediateCa(TEN[1]!, 'Issuing');
-    const [bob, pinned] = [userCertificate(issuing), userCertificate(TEN[0]!)];
+    const bob = userCertificate(issuing);
+    const pinned = userCertificate(TEN[0]!);
     const imported = [issuing, bob, pinned, userCertificate(TEN[2]!)].map(
       ({ certificate }): TestEvent => ({
         certificate: certificate.sha256,

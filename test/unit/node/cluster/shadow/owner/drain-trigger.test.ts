@@ -8,8 +8,18 @@ import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 const departure: Departure = { node: 'a', aim: 'out', toPair: false, at: 1, givenUp: '' };
 const members = ['a', 'b'].map(
   (node): ClusterMember => ({
-    ...{ node, name: node, role: 'voter', site: '', peerAddress: '', alive: true, spoolEpoch: 1 },
-    ...{ spoolOwner: node, ackedPosition: null, twinHosts: [], version: '', reads: 1 },
+    node,
+    name: node,
+    role: 'voter',
+    site: '',
+    peerAddress: '',
+    alive: true,
+    spoolEpoch: 1,
+    spoolOwner: node,
+    ackedPosition: null,
+    twinHosts: [],
+    version: '',
+    reads: 1,
   }),
 );
 const wanted = { self: 'a', members, quorum: true, departure };

@@ -10,7 +10,8 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
 after(() => rmSync(folder, { recursive: true }));
 
-const [first, second] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
+const first = newSpoolId('a', 1, Date.now());
+const second = newSpoolId('a', 1, Date.now());
 
 describe('grant notifications', () => {
   it('are resent until acknowledged, including after a restart and those added during a call', async () => {

@@ -6,13 +6,31 @@ import { rankHolders } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const member = (node: string, site: string): ClusterMember => ({
-  ...{ node, name: node, role: 'voter', site, peerAddress: '', alive: true, spoolEpoch: 1 },
-  ...{ spoolOwner: node, ackedPosition: null, twinHosts: [], version: '', reads: 1 },
+  node,
+  name: node,
+  role: 'voter',
+  site,
+  peerAddress: '',
+  alive: true,
+  spoolEpoch: 1,
+  spoolOwner: node,
+  ackedPosition: null,
+  twinHosts: [],
+  version: '',
+  reads: 1,
 });
 const view: ClusterView = {
-  ...{ mode: 'voter', clusterId: 'c', generation: 1, self: 'a', quorum: true, reason: '', former: [] },
+  mode: 'voter',
+  clusterId: 'c',
+  generation: 1,
+  self: 'a',
+  quorum: true,
+  reason: '',
+  former: [],
   members: [member('a', 'north'), member('b', 'north'), member('c', 'south')],
-  ...{ departure: null, spoolEpoch: 1, leaseUntilNs: null },
+  departure: null,
+  spoolEpoch: 1,
+  leaseUntilNs: null,
 };
 const departure: Departure = { node: 'c', aim: 'out', toPair: false, at: 1, givenUp: '' };
 const rested = (): boolean => false;

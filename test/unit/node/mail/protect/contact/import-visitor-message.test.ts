@@ -9,8 +9,14 @@ import { sealVisitorToken } from '#node/mail/protect/contact/visitor-tokens.ts';
 const id = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
 const parties = { from: 'mia@client.example', to: 'office@example.org', expiresAtMs: 2000 };
 const permit = {
-  ...{ kind: 'permit', ...parties, id, sizeBytes: 100 },
-  ...{ place: 'contact-page', name: 'Reception', language: 'en', peer: '192.0.2.1' },
+  kind: 'permit',
+  ...parties,
+  id,
+  sizeBytes: 100,
+  place: 'contact-page',
+  name: 'Reception',
+  language: 'en',
+  peer: '192.0.2.1',
 } as const;
 
 const sealed: Uint8Array[] = [];

@@ -54,7 +54,11 @@ function gateway(layout = newLayout()) {
     return state.isWritable ? 'recorded' : 'waits';
   };
   const activation = createCertificateActivation({
-    ...{ node: 'a', models, layout, nowMs, outbox: { record } },
+    node: 'a',
+    models,
+    layout,
+    nowMs,
+    outbox: { record },
     validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
     learnCapabilities: async ({ capabilities }) =>
       void state.learnt.push(...capabilities.map(({ oid }) => oid)),
@@ -156,8 +160,15 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
   const inactive = new InactiveCertificates(newLayout());
   const keep = (name: string, issuer: string, lastAtMs = at): boolean =>
     inactive.add({
-      ...{ address: `${name}@x.example`, sha256: name, certificate: name, issuers: [issuer], lastAtMs },
-      ...{ notBeforeMs: 0, notAfterMs: 0, announced: null, reason: '' },
+      address: `${name}@x.example`,
+      sha256: name,
+      certificate: name,
+      issuers: [issuer],
+      lastAtMs,
+      notBeforeMs: 0,
+      notAfterMs: 0,
+      announced: null,
+      reason: '',
     });
   assert.ok(keep('real', 'real'));
   for (let n = 0; n < INACTIVE_MAX; n++) keep(`a${n}`, 'one');

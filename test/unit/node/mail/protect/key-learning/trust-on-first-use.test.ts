@@ -73,7 +73,9 @@ function gateway() {
     log: { info() {} } as never,
   });
   return {
-    ...{ models, state, ledger },
+    models,
+    state,
+    ledger,
     offer: (
       { certificate: { sha256, der } }: TestCertificate,
       address = bob,
@@ -131,7 +133,8 @@ it('is not used once its CA is distrusted', async () => {
 
 it('is not replaced when it expires, and at most three successors await review', async () => {
   const { offer, isUsed, state, models } = gateway();
-  const [first, second] = [certificateOf(), certificateOf([bob], 90)];
+  const first = certificateOf();
+  const second = certificateOf([bob], 90);
   await offer(first);
   state.nowMs += 31 * DAY;
   const outcomes = [await offer(second)];

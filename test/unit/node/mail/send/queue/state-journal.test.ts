@@ -53,7 +53,13 @@ describe('the queue state journal', () => {
     try {
       const journal = await openStateJournal(layout, createProcessLog('test'), assert.fail);
       const header = (queueId: string, more: Partial<QueueHeader> = {}): QueueHeader => ({
-        ...{ v: 1, queueId, spoolId: queueId, createdAtMs: 0, zone: 'outside', kind: 'mail', traceId: '' },
+        v: 1,
+        queueId,
+        spoolId: queueId,
+        createdAtMs: 0,
+        zone: 'outside',
+        kind: 'mail',
+        traceId: '',
         envelope: { sender: null, recipients: [{ address: 'mia@client.example' }] } as never,
         ...more,
       });

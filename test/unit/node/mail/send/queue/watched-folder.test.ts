@@ -27,7 +27,8 @@ describe('a long queue', () => {
       return names.splice(0);
     };
     assert.equal(names.splice(0).length, FILES);
-    const [first, rest] = [await namesUntilNextWait(), await namesUntilNextWait()];
+    const first = await namesUntilNextWait();
+    const rest = await namesUntilNextWait();
     assert.ok(first.length < FILES);
     assert.equal(new Set([...first, ...rest]).size, FILES);
   });

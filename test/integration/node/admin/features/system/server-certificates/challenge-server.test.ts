@@ -78,7 +78,8 @@ for (const [name, settingsFor] of Object.entries(LISTENERS)) {
 }
 
 it('opens a port that no listener of ours holds, and reports one that another program holds', async (t) => {
-  const [port, crlPort] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const crlPort = await freePort();
   const challenges = await gatewayWith(t, await LISTENERS['web.crl'](crlPort));
   const terms = { challengePort: port, challengeAddress: address };
   const order = await challenges.open(terms);

@@ -79,7 +79,10 @@ function settings(provider: Provider, connection: object = {}, more: object = {}
       ? { tenant: TENANT, clientId: CLIENT_ID, secret: cloud.clientSecret }
       : { admin: ADMIN, secret: cloud.googleKey };
   return directorySchema.parse({
-    ...{ name: 'Cloud', authority: cloud.trust, seats: {}, ...more },
+    name: 'Cloud',
+    authority: cloud.trust,
+    seats: {},
+    ...more,
     cloud: { provider, signInUrl: cloud.url, apiUrl: cloud.url, ...own, ...connection },
   });
 }

@@ -63,8 +63,14 @@ before(async () => {
   const head = async () => ({ position: BigInt((await stage.gateway.events()).length) });
   const ledger = { ...stage.gateway.ports.ledger, head } as unknown as LedgerPort;
   directories = directoriesService({
-    ...{ ledger, keys, models: stage.models, readings: createReadScheduler(), nowMs: Date.now },
-    ...{ layout: stage.gateway.layout, settings: settingsSchema.parse({}), log: pino({ level: 'silent' }) },
+    ledger,
+    keys,
+    models: stage.models,
+    readings: createReadScheduler(),
+    nowMs: Date.now,
+    layout: stage.gateway.layout,
+    settings: settingsSchema.parse({}),
+    log: pino({ level: 'silent' }),
     feed: {
       reached: () => stage.refresh(),
       done: new Promise(() => {}),
@@ -118,7 +124,10 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   hire('omar');
   slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${dnOf('omar')}\n`);
   const settings = directorySchema.parse({
-    ...{ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, seats: { groups: ['Staff'] } },
+    name: 'Office',
+    servers: [slapd.url],
+    user: LDAP_ADMIN,
+    seats: { groups: ['Staff'] },
   });
   await directories.set({ settings }, by());
   await sync(true);
@@ -265,7 +274,8 @@ describe('mail client certificates in the directory', () => {
   });
 
   it('do not apply to other addresses that they name, and are not trusted for signatures', async () => {
-    const [rosa, carl] = ['rosa@example.org', 'carl@partner.example'];
+    const rosa = 'rosa@example.org';
+    const carl = 'carl@partner.example';
     const { certificate, key } = made(rosa, {
       mail: [rosa, omar, carl],
       usage: ['keyAgreement', 'digitalSignature'],
@@ -330,7 +340,8 @@ describe('mail client certificates in the directory', () => {
       );
 
     it('stay with a group member throughout a change of her primary address', async () => {
-      const [before, later] = ['ute@example.org', 'ute.falk@example.org'];
+      const before = 'ute@example.org';
+      const later = 'ute.falk@example.org';
       enter('ute', [before], derOf(before));
       staff(`add: member\nmember: ${dnOf('ute')}`);
       await sync(true);
@@ -349,7 +360,8 @@ describe('mail client certificates in the directory', () => {
     });
 
     it('are not used for a colleague who shares a team address with their owner', async () => {
-      const [team, vera] = ['desk@example.org', 'vera@example.org'];
+      const team = 'desk@example.org';
+      const vera = 'vera@example.org';
       enter('vera', [team, vera]);
       enter('trainee', [team], derOf(team));
       const named = (await sync(true)).certificates?.passedOver.first.filter(
@@ -402,14 +414,21 @@ describe('mail client certificates in the directory', () => {
       const pendingImports: PendingKeys = new Map();
       const learn = createCertificateImporter({
         keepInactive: () => {},
-        ...{ models, pendingImports, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
+        models,
+        pendingImports,
+        node: 'gateway-1',
+        nowMs: Date.now,
+        log: pino({ level: 'silent' }),
         validator: { buildEncryptionPath: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
         ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
         feed: { reached: refresh },
       });
       learn({
-        ...{ address, capabilities: null, certificate: certificate.sha256, signedAtMs: null },
+        address,
+        capabilities: null,
+        certificate: certificate.sha256,
+        signedAtMs: null,
         replyCertificate: { certificate: certificate.der, others: [] },
         mail: { spoolId: 'mail', messageId: null },
       });

@@ -49,7 +49,9 @@ const changeMember = (how: 'add' | 'delete', uid: string): void =>
 
 const settings = () =>
   directorySchema.parse({
-    ...{ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN },
+    name: 'Office',
+    servers: [slapd.url],
+    user: LDAP_ADMIN,
     seats: { groups: ['Mail'] },
   });
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
@@ -61,7 +63,10 @@ before(async () => {
   const staff = Array.from({ length: STAFF }, (_, n) => `p${n}`);
   slapd.add(
     [
-      ...[ou('People'), ou('Groups'), ...staff.map(userLdif), userLdif('guest')],
+      ou('People'),
+      ou('Groups'),
+      ...staff.map(userLdif),
+      userLdif('guest'),
       group('Team', staff.slice(1).map(dnOf)),
       group('Mail', [dnOf('p0'), `cn=Team,ou=Groups,${LDAP_BASE}`]),
     ].join(''),

@@ -245,7 +245,8 @@ describe('seats assigned by a group file', () => {
 });
 
 it('a small group with seats halts the synchronisation when it disappears, but not when its members leave', async () => {
-  const [mail, renamed] = [`cn=Mail,${STAFF}`, `cn=Post,${STAFF}`];
+  const mail = `cn=Mail,${STAFF}`;
+  const renamed = `cn=Post,${STAFF}`;
   slapd.add(group(mail, dnOf('jo'), dnOf('kim')));
   await connect({ seats: { groups: ['Mail', 'Never there'] } });
   slapd.modify(`dn: ${mail}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
@@ -272,8 +273,12 @@ describe('former addresses', () => {
   const appoint = (name: string) =>
     delegatesService(stage.parts).appoint(
       {
-        ...{ address: at(name), deputy: at('jo'), keepsMail: false, withPrivate: false },
-        ...{ fromMs: stage.parts.nowMs(), untilMs: stage.parts.nowMs() + DAY_MS },
+        address: at(name),
+        deputy: at('jo'),
+        keepsMail: false,
+        withPrivate: false,
+        fromMs: stage.parts.nowMs(),
+        untilMs: stage.parts.nowMs() + DAY_MS,
       },
       stage.by('uwe'),
     );

@@ -55,7 +55,8 @@ const user = (rdn: string, account: string, ...lines: string[]): string =>
 const group = (rdn: string, account: string, ...members: string[]): string =>
   entry(
     `CN=${rdn},${STAFF}`,
-    ...['objectClass: group', `sAMAccountName: ${account}`],
+    'objectClass: group',
+    `sAMAccountName: ${account}`,
     ...members.map((name) => `member: ${name.startsWith('<') ? name : `CN=${name},${STAFF}`}`),
   );
 
@@ -125,8 +126,16 @@ const change = (wanted: DirectoryChanges): Promise<DirectoryChangeResult> =>
   changeDirectory(wanted, loopback);
 
 const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
-  ...{ server: samba.secureUrl, startTls: false, authority: samba.certificate, user: AD_ADMIN },
-  ...{ follow: [], base: '', filter: '', what: 'people', columns: [], ...over },
+  server: samba.secureUrl,
+  startTls: false,
+  authority: samba.certificate,
+  user: AD_ADMIN,
+  follow: [],
+  base: '',
+  filter: '',
+  what: 'people',
+  columns: [],
+  ...over,
 });
 
 async function taken(over: Partial<ServerRequest> = {}): Promise<ImportPreview> {
@@ -233,7 +242,11 @@ describe('Exchange mailboxes', () => {
       stage.parts.models.directory,
     );
     const preview = await directory.preview({
-      ...{ bytes: file, encoding: null, columns: [], list: 'exchange', isPartial: false },
+      bytes: file,
+      encoding: null,
+      columns: [],
+      list: 'exchange',
+      isPartial: false,
     });
     assert.deepEqual([preview.added.first, preview.leftOut], [['jo@ad.example', 'info@ad.example'], []]);
   });

@@ -145,7 +145,8 @@ describe('users from an LDAP server', () => {
   const group = (name: string, ...members: string[]): string =>
     [
       `dn: cn=${name},ou=Groups,${LDAP_BASE}`,
-      ...['objectClass: groupOfNames', `cn: ${name}`],
+      'objectClass: groupOfNames',
+      `cn: ${name}`,
       ...members.map((dn) => `member: ${dn},${LDAP_BASE}`),
       '\n',
     ].join('\n');
@@ -158,7 +159,9 @@ describe('users from an LDAP server', () => {
       );
       slapd.add(
         [
-          ...[ou('People'), ou('Groups'), ...others],
+          ou('People'),
+          ou('Groups'),
+          ...others,
           userLdif(
             'zoë'.normalize('NFC'),
             'mail: Zoe@staff.example',

@@ -50,15 +50,17 @@ e3@example.org;;Service;True;
     assert.deepEqual(
       preview.rows.map(({ line, outcome, seat }) => `${line} ${outcome} ${seat}`),
       [
-        ...['2 new added', '3 new disabled', '4 new sign-in-name', '5 new external', '6 no-address null'],
-        ...[
-          '7 skipped null',
-          '8 skipped null',
-          '9 new renamed',
-          '10 new restored',
-          '11 new refused',
-          '12 new repeated',
-        ],
+        '2 new added',
+        '3 new disabled',
+        '4 new sign-in-name',
+        '5 new external',
+        '6 no-address null',
+        '7 skipped null',
+        '8 skipped null',
+        '9 new renamed',
+        '10 new restored',
+        '11 new refused',
+        '12 new repeated',
       ],
     );
     assert.deepEqual(await importFile(stage.parts, request, commit()), preview);

@@ -30,7 +30,9 @@ const forAll = (name: string, value: string): SharedValue => ({ scope: 'cluster'
 
 const stateOf = (values: readonly SharedValue[], isDefault = true): SharedSettings => ({
   ...sharedSettingsDecider.zero,
-  ...{ isDefault, values, revision: 1 },
+  isDefault,
+  values,
+  revision: 1,
 });
 
 /** A cluster member with this file and these shared values. */
@@ -265,14 +267,19 @@ describe('sharing the settings of a gateway', () => {
   it("leaves only the host's parts in the file, and does not change how it runs", () => {
     const { draft, values } = shareFirst();
     assert.deepEqual(parse(draft.after), {
-      ...{ node: 'a', hostname: 'a.example.org', receive: { addresses: { inside: '10.0.0.1' } } },
+      node: 'a',
+      hostname: 'a.example.org',
+      receive: { addresses: { inside: '10.0.0.1' } },
       ...parse(CREDENTIALS),
       web: { tlsCertificate: '/web.pem', tlsKey: '/web.key' },
       portal: { tlsCertificate: '/portal.pem', tlsKey: '/portal.key' },
     });
     assert.doesNotMatch(JSON.stringify(values), /secret|\.pem|10\.0\.0\.1/);
     const behaviour = ({ receive, send, portal }: Settings) => [
-      ...[receive.listeners, receive.sizeBytesMax, send.routes, portal],
+      receive.listeners,
+      receive.sizeBytesMax,
+      send.routes,
+      portal,
     ];
     assert.deepEqual(behaviour(gateway(draft.after, values)), behaviour(gateway(FIRST)));
     assert.deepEqual(planShare(gateway(draft.after, values), stateOf(values), { isFirst: false }).rows, []);

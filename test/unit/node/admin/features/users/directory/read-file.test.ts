@@ -302,7 +302,8 @@ describe('a workbook', () => {
       copy.writeUInt32LE(value, copy.lastIndexOf('PK\x01\x02') + offset);
       return copy;
     };
-    const [checksum, unpackedSize] = [16, 24];
+    const checksum = 16;
+    const unpackedSize = 24;
     for (const damaged of [file.subarray(0, -30), withField(checksum, 1), withField(unpackedSize, 10)])
       await assert.rejects(read(damaged), /it is damaged/);
     await assert.rejects(read(withField(unpackedSize, 2 ** 30)), /larger than 200 MB/);
