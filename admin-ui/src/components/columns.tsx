@@ -4,8 +4,8 @@ import { viewedNowMs } from '#ui/api/past.ts';
 import { Time } from './format.tsx';
 import type { Column } from './list-view.ts';
 import { StatusBadge, type Tone } from './text.tsx';
+import { DAY_MS } from './time-units.ts';
 
-const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
 
 /** A status, by which the table can be filtered. */

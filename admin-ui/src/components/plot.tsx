@@ -10,9 +10,9 @@ import { formatNumber, formatTime } from './format.tsx';
 import { computeTicks } from './plot-scale.ts';
 import { Hint } from './text.tsx';
 import './plot.css';
+import { DAY_MS } from './time-units.ts';
 
 const HEIGHT = 132;
-const DAY_MS = 86_400_000;
 
 export interface Series {
   readonly name: string;

@@ -1,13 +1,14 @@
 /** Describes the fields of a configuration record, and converts between the record and the text in its form. */
 import type { TFunction } from 'i18next';
 import { formatNumber } from './format.tsx';
+import { HOUR_MS } from './time-units.ts';
 import { splitList } from './use-form.ts';
 
 export type ConfigRecord = Readonly<Record<string, unknown>>;
 /** The text of each field, by `fieldId`. */
 export type FieldTexts = Record<string, string>;
 
-const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: 3_600_000 } as const;
+const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: HOUR_MS } as const;
 
 export interface Field {
   /** The key, or `parent.child`. */

@@ -1,6 +1,6 @@
 /** The gateway's time zone, in which the UI shows and reads every time. */
+import { DAY_MS } from './time-units.ts';
 
-const DAY_MS = 86_400_000;
 let zone = 'UTC';
 
 export const timeZone = (): string => zone;

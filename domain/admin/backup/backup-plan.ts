@@ -5,7 +5,7 @@
  * Stream `policy/backup`.
  */
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
-import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 
 export const BACKUP_PLAN_STREAM = 'policy/backup';
 
@@ -76,7 +76,7 @@ export const targetLocation = (target: BackupTarget): string =>
 const SUNDAY_MS = 3 * DAY_MS; // The first Sunday of 1970: weekly backups run on Sundays.
 const RETRY_MS = HOUR_MS; // So that a brief outage of the target does not cost a whole day.
 const OVERDUE_AFTER_MS = 2 * HOUR_MS; // Allows for a large backup and one retry.
-const AFTER_ERASURE_MS = 10 * 60_000; // Coalesces a series of erasures into one backup.
+const AFTER_ERASURE_MS = 10 * MINUTE_MS; // Coalesces a series of erasures into one backup.
 /** Kept regardless of age, so that a gateway that was off for months does not delete all its backups after the first new one. */
 export const RETAINED_BACKUPS_MIN = 3;
 

@@ -4,11 +4,12 @@
  * Stream `operator-session/<id>`. The id is a digest of the cookie's first token; no token is ever stored.
  */
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 
 export const sessionStream = (id: string): string => `operator-session/${id}`;
 
-export const SESSION_IDLE_MS = 30 * 60_000; // OWASP ASVS 5.0 §7.3: shorter than a work break, longer than a pause to read.
-export const SESSION_ABSOLUTE_MS = 12 * 3_600_000; // A working day.
+export const SESSION_IDLE_MS = 30 * MINUTE_MS; // OWASP ASVS 5.0 §7.3: shorter than a work break, longer than a pause to read.
+export const SESSION_ABSOLUTE_MS = 12 * HOUR_MS; // A working day.
 
 /** The last credential presented. `app` and `recovery-code` always follow the password; `passkey` may. */
 export type OperatorSignInMethod =

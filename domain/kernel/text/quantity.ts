@@ -1,4 +1,5 @@
 /** Parses and formats sizes and durations in settings: `50MB`, `5d`, `1h 30m`. A setting's name determines its unit. Pure. */
+import { DAY_MS, HOUR_MS } from '../time-units.ts';
 
 interface Dimension {
   /** The size of each unit, in bytes or milliseconds. */
@@ -8,7 +9,7 @@ interface Dimension {
 }
 
 const KB = 1024; // Binary, as in the admin UI, Exchange and nginx.
-const DAY = 86_400_000;
+const DAY = DAY_MS;
 
 const unitAliases = (names: string, size: number): Record<string, number> =>
   Object.fromEntries(names.split(' ').map((name) => [name, size]));
@@ -29,7 +30,7 @@ const TIME: Dimension = {
     ...unitAliases('ms', 1),
     ...unitAliases('s sec second seconds', 1000),
     ...unitAliases('m min minute minutes', 60_000),
-    ...unitAliases('h hour hours', 3_600_000),
+    ...unitAliases('h hour hours', HOUR_MS),
     ...unitAliases('d day days', DAY),
     ...unitAliases('w week weeks', 7 * DAY),
   },

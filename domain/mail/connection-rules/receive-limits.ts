@@ -1,5 +1,6 @@
 /** Global connection limits that an administrator can change at run time. An absent limit falls back to `sealgate.yaml`. */
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 
 /** How much is logged about SMTP sessions. `commands` also logs each command, including its addresses. */
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
@@ -38,7 +39,7 @@ export const receiveLimitsSchema = z.strictObject({
   /** Per client address. */
   connectionsPerPeerMax: z.number().int().min(1).max(100_000).optional(),
   /** A client that is idle for this long is disconnected. RFC 5321 §4.5.3.2.7 recommends at least five minutes. */
-  idleTimeoutMs: z.number().int().min(5000).max(3_600_000).optional(),
+  idleTimeoutMs: z.number().int().min(5000).max(HOUR_MS).optional(),
   receivedLinesMax: z.number().int().min(1).max(1000).optional(),
   /** The first three checks apply only on external listeners. */
   dns: dnsChecksSchema.optional(),

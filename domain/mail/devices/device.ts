@@ -17,6 +17,7 @@ import {
   type Timed,
 } from '#domain/kernel/decider.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 const SENDERS_MAX = 200;
 const PEERS_MAX = 100;
@@ -85,7 +86,7 @@ const VERIFIER = /^SCRAM-SHA-256\$\d{4,7}:[A-Za-z0-9+/]{16,}={0,2}\$[A-Za-z0-9+/
 const SHARED_NAME =
   /(?:^|\.)(?:outlook\.com|office365\.us|outlook\.cn|google\.com|gmail\.com|googlemail\.com|amazonses\.com)$/;
 const CERTIFICATES_MAX = 20;
-const OVERLAP_MS_MAX = 90 * 86_400_000;
+const OVERLAP_MS_MAX = 90 * DAY_MS;
 
 export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRefusal> = {
   zero: { status: 'absent' },

@@ -1,7 +1,7 @@
 /** Formats dates in the reader's language. */
 
 import { type Language, toLocale } from '#domain/kernel/language.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 
 /** Date and time with the UTC offset. Returns the field unchanged if it is not a valid date (RFC 5322 §3.3). */
 export function formatDateField(field: string, language: Language): string {
@@ -47,7 +47,7 @@ function parseDateField(field: string): { atMs: number; localMs: number; offset:
     offset === null ? 0 : Number(`${offset[1]}1`) * (Number(offset[2]) * 60 + Number(offset[3]));
   return {
     atMs: ms,
-    localMs: ms + minutes * 60_000,
+    localMs: ms + minutes * MINUTE_MS,
     offset: minutes === 0 ? '' : `${offset![1]}${offset![2]}:${offset![3]}`,
   };
 }

@@ -9,13 +9,14 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const pdfAccessStream = (sender: string, recipient: string): string =>
   `pdf-access/${addressKey(sender)}/${addressKey(recipient)}`;
 
 const FREE_FAILURES = 3; // Passwords passed on by phone get mistyped.
 const FIRST_WAIT_MS = 5_000;
-const WAIT_MS_MAX = 86_400_000; // Allows about 20 guesses on the first day, then one a day.
+const WAIT_MS_MAX = DAY_MS; // Allows about 20 guesses on the first day, then one a day.
 
 export type PdfAccessCommand = Timed<
   { type: 'AttemptPdfLogin' } | { type: 'CompletePdfLogin' } | { type: 'UnlockPdfAccount' }

@@ -6,14 +6,15 @@
  * during a lockout, so an attacker cannot fill the event log.
  */
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 
 /** `digest` is that of the address or its network. */
 export const pdfAddressStream = (digest: string): string => `pdf-address/${digest}`;
 
 const FREE_FAILURES = 10; // A whole company may share one address.
 const FIRST_WAIT_MS = 5_000;
-const WAIT_MS_MAX = 30 * 60_000; // Longer would lock out a whole company.
-const RESET_AFTER_MS = 86_400_000;
+const WAIT_MS_MAX = 30 * MINUTE_MS; // Longer would lock out a whole company.
+const RESET_AFTER_MS = DAY_MS;
 
 export type PdfAddressCommand = Timed<{ type: 'FailPdfAddress' } | { type: 'ClearPdfAddress' }>;
 

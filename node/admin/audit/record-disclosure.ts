@@ -18,6 +18,7 @@ import {
 } from '#domain/admin/audit/disclosure.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type AddressReplacer, mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -31,7 +32,7 @@ import {
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 3000; // A user is waiting, and a leader election takes longer.
-const DEDUPLICATION_WINDOW_MS = 3_600_000;
+const DEDUPLICATION_WINDOW_MS = HOUR_MS;
 const RECENT_SEARCHES_MAX = 10_000;
 const PENDING_FILE = /^unrecorded-[0-9a-f-]+\.json$/;
 

@@ -8,6 +8,7 @@
 
 import type { LocalLog } from '#consensus/local-log.ts';
 import { OFFLINE_LOG_FORMAT } from '#domain/cluster/offline-changes.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import { wasJoinInterrupted } from '#node/cluster/membership/join/pending-join.ts';
@@ -24,7 +25,7 @@ import { openOfflineJournal } from './offline-journal.ts';
 import { openLedger } from './open-ledger.ts';
 import { createLedgerService } from './serve-ledger.ts';
 
-const SCRUB_INTERVAL_MS = 6 * 3_600_000; // Finds damage within a shift, while the newest backup is still intact.
+const SCRUB_INTERVAL_MS = 6 * HOUR_MS; // Finds damage within a shift, while the newest backup is still intact.
 const SCRUB_INITIAL_DELAY_MS = 10_000; // Lets the other processes start first.
 const STATUS_INTERVAL_MS = 1000;
 const MAJORITY_POLL_MS = 500;

@@ -6,6 +6,7 @@ import { statfsSync } from 'node:fs';
 import { z } from 'zod';
 import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
@@ -16,7 +17,7 @@ import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluste
 
 const INTERVAL_MS = 2000;
 const TIMEOUT_MS = 3000; // Also limits the error of the clock comparison.
-const CLOCK_READING_TTL_MS = 5 * 60_000; // A restart of the other gateway does not settle a disagreement.
+const CLOCK_READING_TTL_MS = 5 * MINUTE_MS; // A restart of the other gateway does not settle a disagreement.
 const PUBLISH_INTERVAL_MS = 30_000; // Well within the clock tolerance, so that a process that starts finds a recent comparison.
 const PUBLISH_THRESHOLD_MS = 3000; // More than the error of a comparison.
 const HALF_SECOND_MS = 500; // `Date` is truncated to seconds.

@@ -5,9 +5,11 @@
  * An interrupted message consists of sealed pieces in an open file and less than 256 KB in memory. Only a client with
  * the same key (`Transaction.checkpoint`) can resume it. Nothing survives a restart; the client then starts over.
  */
+
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Reply } from './replies.ts';
 
-const RETAIN_MS = 2 * 3_600_000; // Clients wait at least 30 minutes before retrying (RFC 5321 §4.5.4.1).
+const RETAIN_MS = 2 * HOUR_MS; // Clients wait at least 30 minutes before retrying (RFC 5321 §4.5.4.1).
 const INTERRUPTED_MAX = 50; // Each holds a file descriptor, and the process has about 1,000 for files and connections.
 const INTERRUPTED_PER_PEER_MAX = 5;
 const INTERRUPTED_BYTES_MAX = 1024 * 1024 * 1024;

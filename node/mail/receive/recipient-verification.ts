@@ -8,6 +8,7 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts';
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -27,7 +28,7 @@ const TIMEOUT_MS = 15_000; // Usually milliseconds, but Exchange delays rejectio
 const QUEUED_MS_MAX = 5000; // Legitimate mail must not queue behind a dictionary attack.
 const BACKOFF_MS = 30_000; // No probes for this long after a failure, or every recipient would wait for the timeout.
 const IDLE_MS = 20_000; // Servers close idle sessions after a few minutes.
-const POSITIVE_TTL_MS = 3_600_000;
+const POSITIVE_TTL_MS = HOUR_MS;
 const NEGATIVE_TTL_MS = 60_000; // A new mailbox receives mail after a minute.
 const CACHE_ENTRIES_MAX = 50_000;
 

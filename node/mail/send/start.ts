@@ -8,6 +8,7 @@
 
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
@@ -49,7 +50,7 @@ import { openTlsStatistics } from './tls/tls-statistics.ts';
 import { startWebmailPoller } from './webmail/poller.ts';
 import { openWebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
-const TEMP_FILE_AGE_MS = 3_600_000; // Even the largest message on the slowest disk is written in minutes.
+const TEMP_FILE_AGE_MS = HOUR_MS; // Even the largest message on the slowest disk is written in minutes.
 
 const TICK_MS = 250; // The most that a retry can be late.
 const STOP_TIMEOUT_MS = 10_000; // Half of the supervisor's timeout. An interrupted message is sent again after the next start.

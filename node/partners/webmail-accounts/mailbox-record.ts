@@ -5,6 +5,7 @@
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
@@ -45,7 +46,7 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
 }
 
 /** A server must learn of a closed account even after an outage longer than the usual queue lifetime. */
-const RECORD_LIFETIME_MS = 90 * 86_400_000;
+const RECORD_LIFETIME_MS = 90 * DAY_MS;
 
 interface QueueOptions {
   readonly servers: readonly string[];

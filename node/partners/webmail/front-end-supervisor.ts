@@ -6,6 +6,7 @@
 
 import cluster, { type Worker } from 'node:cluster';
 import { fileURLToPath } from 'node:url';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import { createSyncHandler } from '#node/platform/files/delegated-sync.ts';
 import { serveChild } from '#node/platform/ipc/parent-calls.ts';
@@ -21,7 +22,7 @@ const POLL_MS = 5_000;
 /** Restart after this long without a session or a request. */
 const IDLE_MS = 15_000;
 /** Restart after this long even if the server is never idle. */
-const AGE_MAX_MS = 3_600_000;
+const AGE_MAX_MS = HOUR_MS;
 const DRAIN_TIMEOUT_MS = 600_000; // Allows for an upload over a slow connection.
 
 export interface FrontEnd {

@@ -1,5 +1,6 @@
 /** The built-in CA's background jobs: CRLs, renewals and bulk reissues. They run on one gateway at a time. */
 import { randomUUID } from 'node:crypto';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
@@ -11,7 +12,7 @@ import type { ExternalOrders } from './reissue-externally.ts';
 import { createReissueStep } from './reissue-job.ts';
 import { renewIntermediateCas, renewOpenPgpKeys, renewUserCertificates } from './renewal.ts';
 
-const RENEW_MS = 3_600_000; // CRLs are renewed days before they expire, so hourly is often enough.
+const RENEW_MS = HOUR_MS; // CRLs are renewed days before they expire, so hourly is often enough.
 const POLL_MS = 2_000; // Short, so that an operator who starts a reissue sees progress at once.
 
 export interface CertificateJobOptions {

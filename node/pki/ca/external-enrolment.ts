@@ -12,7 +12,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { Lock } from '#domain/kernel/lock.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import {
@@ -79,11 +79,11 @@ type OrderRefusal = UserRefusal | 'not-our-domain' | 'order-limit';
 type PendingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 
 const BACKOFF_MIN_MS = 60_000;
-const BACKOFF_MAX_MS = 3_600_000; // Recovers within an hour of the issuer.
+const BACKOFF_MAX_MS = HOUR_MS; // Recovers within an hour of the issuer.
 const POLL_BACKOFF_MAX_MS = DAY_MS;
 const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
 
-const SEND_LEASE_MS = 3 * 60_000;
+const SEND_LEASE_MS = 3 * MINUTE_MS;
 const RETRY_REASON = 'retrying a failed request to an external CA';
 
 /** Prevents two jobs in this process from both taking the last order that the monthly limit allows. */

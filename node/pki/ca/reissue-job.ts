@@ -7,6 +7,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
   REISSUE_STREAM,
   type Reissue,
@@ -150,7 +151,7 @@ export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
       await revokeMany(ports.ca, unrevoked, plan.reason, meta());
     }
     if (plan.perMinute === null) return;
-    await ports.wait(Math.max(0, (batch.length * 60_000) / plan.perMinute - (nowMs() - startMs)));
+    await ports.wait(Math.max(0, (batch.length * MINUTE_MS) / plan.perMinute - (nowMs() - startMs)));
   }
 
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */

@@ -6,6 +6,7 @@
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { caDecider, caStream, ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
@@ -16,7 +17,7 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type OwnCa, readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
-const LOAN_MS = 3_600_000;
+const LOAN_MS = HOUR_MS;
 
 /** `key-is-away`: the key is offline. `key-is-here`: it is online. `another-key`: the file holds a different key. */
 export type RootKeyRefusal = 'unknown' | 'key-is-away' | 'key-is-here' | 'another-key';

@@ -9,6 +9,7 @@
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type KeySource, selectKeySources } from '#domain/pki/partners/key-search.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
@@ -20,7 +21,7 @@ import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
 import { isKeyServer, querySource } from './sources.ts';
 import { type OutagePorts, wkdWithOutageDetection } from './wkd-outages.ts';
 
-const CACHE_MS = 3_600_000; // A key that a partner publishes on request is found within the hour.
+const CACHE_MS = HOUR_MS; // A key that a partner publishes on request is found within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
 const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
 const REFRESH_MS = 20 * CACHE_MS; // Including the wait for a key's turn, a revocation reaches us within a day.

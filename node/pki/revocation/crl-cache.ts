@@ -6,6 +6,7 @@
  * download continues in the background.
  */
 
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -16,9 +17,9 @@ import { decodeDerOrPem } from './der-or-pem.ts';
 
 const WAIT_MS = 12_000; // Messages wait for a download during its first seconds only.
 const IDLE_TIMEOUT_MS = 30_000;
-const DOWNLOAD_MS = 30 * 60_000; // The largest CRL at 40 KB/s.
+const DOWNLOAD_MS = 30 * MINUTE_MS; // The largest CRL at 40 KB/s.
 const BYTES_MAX = 60 * 1024 * 1024; // The largest public CRLs have about 50 MB; it must fit into one IPC frame.
-const REFRESH_MS = 3_600_000;
+const REFRESH_MS = HOUR_MS;
 /** The memory limit for the most recently used CRLs. Needed because untrusted certificates choose the URLs. */
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 const ENTRIES_MAX = 5000;

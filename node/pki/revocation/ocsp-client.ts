@@ -7,6 +7,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateId, writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import {
@@ -28,8 +29,8 @@ const BYTES_MAX = 256 * 1024; // A response with its certificates is about 2 KB,
 const NONCE_BYTES = 32; // RFC 9654 §2.1
 /** How responders without nonce support reject a request that has one (RFC 5019 §2.2.3, RFC 9654 §2.1). */
 const NONCE_REJECTIONS: readonly string[] = ['unauthorized', 'malformed request'];
-const REFRESH_MS = 3_600_000;
-const NO_NEXT_UPDATE_MS = 5 * 60_000; // Without nextUpdate, newer information is available at any time (§4.2.2.1).
+const REFRESH_MS = HOUR_MS;
+const NO_NEXT_UPDATE_MS = 5 * MINUTE_MS; // Without nextUpdate, newer information is available at any time (§4.2.2.1).
 const URLS_MAX = 3;
 const CACHE_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
 

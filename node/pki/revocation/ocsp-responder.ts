@@ -6,6 +6,7 @@
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Certificate, certificateDecider } from '#domain/pki/certificates/certificate.ts';
 import {
   formatSerial,
@@ -25,7 +26,7 @@ import type { ResponderIdentity } from './responder-identity.ts';
 
 const TIMEOUT_MS = 10_000; // Most clients give up after 15 seconds.
 /** Every client sees a revocation within an hour, whatever caches responses in between. */
-const RESPONSE_VALIDITY_MS = 3_600_000;
+const RESPONSE_VALIDITY_MS = HOUR_MS;
 
 export interface ResponderPorts {
   readonly ledger: Pick<LedgerPort, 'read' | 'readStream'>;

@@ -5,6 +5,7 @@
 
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { TimeStampServer } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { readTimeStampResponse, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
@@ -31,7 +32,7 @@ export type TimeStampResponse =
   | { readonly token: null; readonly reason: string; readonly isLate: boolean };
 
 /** Outlasts a restart or a short outage. After that the sender is notified that the message was not sent. */
-const WAIT_MS_MAX = 3_600_000;
+const WAIT_MS_MAX = HOUR_MS;
 const BACKOFF_MIN_MS = 5_000;
 const BACKOFF_MAX_MS = 60_000;
 
@@ -83,7 +84,7 @@ const TIMEOUT_MS = 10_000; // Servers usually respond within 100 ms, and the mes
 const RESPONSE_BYTES_MAX = 200 * 1024; // The most that a signature can carry (node/formats/crypto/cms/read-signed.ts).
 const NONCE_BYTES = 8;
 /** A stamp with the wrong time would be false evidence for years. */
-const CLOCK_SKEW_MS = 5 * 60_000;
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 
 const CA_HINT = "add the CA of the server's TLS certificate to its trusted certificates (--trust)";
 

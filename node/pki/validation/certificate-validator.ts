@@ -8,6 +8,7 @@
 
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -30,7 +31,7 @@ import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from '.
 import { type CertificateValidator, LookupFailed } from './port.ts';
 import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 
-const VERDICT_TTL_MS = 5 * 60_000; // A revocation takes effect within five minutes of `validate` learning of it.
+const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
 const VERDICTS_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
 const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.

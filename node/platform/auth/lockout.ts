@@ -6,12 +6,13 @@
  * administrator's account cannot lock them out of the gateway.
  */
 import { isIPv6 } from 'node:net';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 
 const FREE_FAILURES = 5; // Allows for typos and Caps Lock.
 const DELAY_FIRST_MS = 2_000;
-const DELAY_ACCOUNT_MS_MAX = 5 * 60_000; // Limits guessing to 300 attempts a day. A longer delay would enable denial of service.
-const DELAY_ADDRESS_MS_MAX = 30 * 60_000;
-const FORGET_AFTER_MS = 24 * 3_600_000;
+const DELAY_ACCOUNT_MS_MAX = 5 * MINUTE_MS; // Limits guessing to 300 attempts a day. A longer delay would enable denial of service.
+const DELAY_ADDRESS_MS_MAX = 30 * MINUTE_MS;
+const FORGET_AFTER_MS = DAY_MS;
 const ENTRIES_MAX = 20_000; // About 4 MB. The oldest entries are evicted first.
 
 interface Entry {

@@ -4,13 +4,14 @@
  */
 import { z } from 'zod';
 import { CLOCK_TOLERANCE_MS, isClockTrusted } from '#domain/cluster/clock-drift.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const STEP_SETTLE_MS = 5 * 60_000; // Long enough for lookups that failed under the old time to be repeated.
+const STEP_SETTLE_MS = 5 * MINUTE_MS; // Long enough for lookups that failed under the old time to be repeated.
 const STARTUP_SETTLE_MS = 30_000; // Long enough for `peer` to start and compare the clocks.
 const POLL_MS = 1000;
 const STEPS_MAX = 100;

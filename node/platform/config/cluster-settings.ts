@@ -1,5 +1,6 @@
 /** Cluster settings of this gateway. They take effect only after `sealgate cluster init` or `join`. */
 import { z } from 'zod';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { editable } from './editable.ts';
 import { filePath, listenAddress, port, programPath } from './setting-schemas.ts';
 
@@ -45,7 +46,7 @@ export const clusterSettings = z.strictObject({
         .number()
         .int()
         .min(1000)
-        .default(7 * 86_400_000),
+        .default(7 * DAY_MS),
       trimEveryMs: z.number().int().min(100).default(60_000),
     })
     .prefault({}),

@@ -1,6 +1,6 @@
 /** Settings for log forwarding and alert timing. */
 import { z } from 'zod';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { editable } from './editable.ts';
 import { filePath, nonNegative } from './setting-schemas.ts';
 import { parseSyslogAddress } from './syslog-address.ts';
@@ -30,7 +30,7 @@ export const alertSettings = z.strictObject({
   /** A problem that recurs within this time continues the same alert. */
   endAfterMs: editable(nonNegative.default(5 * MINUTE_MS), { role: 'system' }),
   /** 0 disables reminders. */
-  remindAfterMs: editable(nonNegative.default(24 * 60 * MINUTE_MS), { role: 'system' }),
+  remindAfterMs: editable(nonNegative.default(DAY_MS), { role: 'system' }),
   /** The admin UI's URL. By default it is built from `hostname` and `web.port`. */
   pageUrl: editable(
     z.url({ protocol: /^https?$/, error: 'an address that begins with https://' }).optional(),

@@ -12,6 +12,7 @@ import {
   type YAMLParseError,
 } from 'yaml';
 import { checkAmbiguousNumber, checkImplausibleNumber, parseQuantity } from '#domain/kernel/text/quantity.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export interface YamlProblem {
   /** 1-based. */
@@ -45,7 +46,7 @@ const ALIASES_MAX = 100; // Allows anchors, but not a "billion laughs" expansion
 
 const TIMER_KEY = /(?:Timeout|Every)Ms$/;
 /** Node.js fires a timer of more than 24.8 days after 1 ms, and the SMTP client doubles one of its timeouts. */
-const TIMER_MS_MAX = 12 * 86_400_000;
+const TIMER_MS_MAX = 12 * DAY_MS;
 
 /** Text copied from a web page has no-break spaces in the indentation and after colons, which YAML treats as letters. */
 const NBSP_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;

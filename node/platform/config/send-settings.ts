@@ -1,5 +1,6 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { routeName } from '#domain/policy/route-name.ts';
 import { parseHost } from './address-syntax.ts';
 import { editable } from './editable.ts';
@@ -38,7 +39,7 @@ const sendTlsSettings = {
     form: { name: 'tlsMethod', syntax: 'domain' },
   }),
   /** How long a message that is bound to the `tls` method waits for an unreachable server before it takes the next method. */
-  tlsFallbackAfterMs: editable(positive.default(3_600_000), {
+  tlsFallbackAfterMs: editable(positive.default(HOUR_MS), {
     role: 'network',
     harmless: true,
     form: { name: 'tlsMethod', unit: 'minutes', max: 7200 },
@@ -135,17 +136,17 @@ export const sendSettings = z
       harmless: true,
       form: { name: 'delivery', max: 1000 },
     }),
-    retryAfterMs: editable(delays.default([60_000, 300_000, 900_000, 3_600_000]), {
+    retryAfterMs: editable(delays.default([60_000, 300_000, 900_000, HOUR_MS]), {
       role: 'network',
       harmless: true,
       form: { name: 'delivery', unit: 'minutes', max: 1440 },
     }),
-    lifetimeMs: editable(positive.default(5 * 86_400_000), {
+    lifetimeMs: editable(positive.default(5 * DAY_MS), {
       role: 'network',
       harmless: true,
       form: { name: 'delivery', unit: 'hours', max: 720 },
     }),
-    delayNoticeAfterMs: editable(positive.default(4 * 3_600_000), {
+    delayNoticeAfterMs: editable(positive.default(4 * HOUR_MS), {
       role: 'network',
       harmless: true,
       form: { name: 'delivery', unit: 'hours', min: 0.25, max: 720 },

@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isTimeZone } from '#domain/policy/conditions/local-time.ts';
 import { isRange, parseHost, splitRangeList } from './address-syntax.ts';
 import { clusterSettings } from './cluster-settings.ts';
@@ -187,7 +188,7 @@ export const settingsSchema = z.strictObject({
       mailTimeoutMs: editable(positive.default(120_000), { role: 'system', harmless: true }),
       workerMemoryMb: editable(positive.default(256), { role: 'system', harmless: true }),
       /** How long a message waits, from its arrival, for a key or revocation lookup that fails. */
-      lookupWaitMs: editable(z.number().int().min(0).max(86_400_000).default(1_800_000), { role: 'system' }),
+      lookupWaitMs: editable(z.number().int().min(0).max(DAY_MS).default(1_800_000), { role: 'system' }),
       /** What happens after that if the rules would send it unencrypted for lack of a key. */
       onLookupFailure: editable(z.enum(['bounce', 'follow-rule']).default('bounce'), { role: 'system' }),
       /** Removes internal host names from the Received fields of outgoing mail. */

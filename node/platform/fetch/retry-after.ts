@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { FetchFailure } from './port.ts';
 
 /** Honours `Retry-After` for callers that retry on a schedule of their own: the URL is not requested again before that time. */
@@ -37,7 +38,7 @@ export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
 /** The default delay after a failed request. */
 const DEFAULT_MS = 60_000;
 const MIN_MS = 1000;
-const MAX_MS = 3_600_000; // A wrong header must not switch a server off for days.
+const MAX_MS = HOUR_MS; // A wrong header must not switch a server off for days.
 
 /** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
 export function retryTime(nowMs: number, retryAtMs?: number): number {

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { positive } from '#node/platform/config/setting-schemas.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
@@ -20,7 +21,7 @@ import type { ScanCalls } from './scanners/port.ts';
 import { insecureDns, parseResolver, secureDnsFromSettings } from './secure-dns.ts';
 import { tlsOptions } from './trust-options.ts';
 
-const TRANSFER_MS_MAX = 3_600_000; // A 50 MB CRL at 14 kB/s.
+const TRANSFER_MS_MAX = HOUR_MS; // A 50 MB CRL at 14 kB/s.
 const BODY_BYTES_MAX = 65_536; // Enough for ACME orders and certificate requests.
 const ENTRIES_MAX = 200_000; // All users of a large company.
 

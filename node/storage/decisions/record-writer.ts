@@ -13,6 +13,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -23,7 +24,7 @@ const BATCH_MS = 100; // Batches concurrent records without a delay that an oper
 const BATCH_CHARS_MAX = 1024 * 1024;
 const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs. Further records are dropped.
 const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
-const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long after its retention period ends.
+const FILE_SPAN_MS = 6 * HOUR_MS; // A record is deleted at most this long after its retention period ends.
 const TOTAL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
 const PRUNE_INTERVAL_MS = 600_000;
 

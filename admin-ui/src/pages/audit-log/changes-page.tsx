@@ -11,12 +11,13 @@ import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { PointInTimeFields, ReplayProgress } from '#ui/components/point-in-time.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { DAY_MS } from '#ui/components/time-units.ts';
 import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { DifferenceTable } from './difference-table.tsx';
 
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
-const DAY_MS = 86_400_000;
+
 /** The start and end of each period, as the midnight that many days ago. Without an end, it lasts until now. */
 const PRESETS: Readonly<Record<string, readonly [from: number, to?: number]>> = {
   today: [0],

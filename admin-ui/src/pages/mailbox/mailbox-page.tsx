@@ -21,9 +21,10 @@ import { MessageBadge, messageLabel } from './message-badge.tsx';
 import { MessageView } from './message-view.tsx';
 import { SendCard, type SentMessage } from './send-card.tsx';
 import './mailbox.css';
+import { MINUTE_MS } from '#ui/components/time-units.ts';
 
 const REFRESH_MS = 1_500; // The user clicks a button and waits for the result.
-const CODE_VALID_MS = 10 * 60_000;
+const CODE_VALID_MS = 10 * MINUTE_MS;
 
 /** The open message: one that the user chose, or the one that a submission produces. Null follows the newest. */
 type Selection = { readonly id: string } | { readonly sent: SentMessage } | null;

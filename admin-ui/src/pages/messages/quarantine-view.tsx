@@ -11,6 +11,7 @@ import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyState, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { NoResults } from '#ui/components/lists.tsx';
+import { HOUR_MS } from '#ui/components/time-units.ts';
 import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
 import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
@@ -28,7 +29,7 @@ const KINDS = [
   'decision',
 ] as const satisfies readonly QuarantineRow['kind'][];
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
-const HOUR_MS = 3_600_000;
+
 const ORDERS = (['heldAtMs', 'sender', 'recipients', 'reason'] as const).flatMap(
   (field) => [field, `-${field}`] as const,
 );

@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { allowedRanges, BlockedAddressError, mayConnect } from '#node/platform/fetch/address-guard.ts';
 import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
@@ -15,7 +16,7 @@ import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { type BackupStore, toStoredBackups } from './backup-store.ts';
 
-const IDLE_TIMEOUT_MS = 5 * 60_000; // A store can take minutes to assemble the parts of an upload.
+const IDLE_TIMEOUT_MS = 5 * MINUTE_MS; // A store can take minutes to assemble the parts of an upload.
 
 /**
  * Link-local ranges, and the instance metadata endpoints of Amazon, Google, Alibaba, Oracle and Microsoft, which serve
@@ -66,14 +67,14 @@ function sendToStore(
 }
 
 const PART_BYTES = 16 * 1024 * 1024; // S3 allows 10,000 parts: 160 GB.
-const REQUEST_TIMEOUT_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
+const REQUEST_TIMEOUT_MS = 10 * MINUTE_MS; // Enough for one part at 30 kB/s.
 const ABORT_TIMEOUT_MS = 10_000; // Short, because it can delay process exit.
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
 const PAGES_MAX = 1000;
 const RETRIES = 3; // For 5xx and 429 responses, and for broken connections.
 const UPLOAD_RETRIES = 8; // 25 s in all, since a failure wastes the parts that were already sent.
 const RETRY_MS = 100; // The first delay, which doubles on each retry.
-const RETRY_AFTER_MS_MAX = 2 * 60_000; // A longer Retry-After fails the backup.
+const RETRY_AFTER_MS_MAX = 2 * MINUTE_MS; // A longer Retry-After fails the backup.
 /** A bucket and prefix, limited to characters that need no escaping in a path, a query or XML. */
 const PATH_PATTERN = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
 /** Amazon's virtual-hosted style: `bucket.s3.eu-central-1.amazonaws.com`. VPC endpoints look alike, but name no bucket. */

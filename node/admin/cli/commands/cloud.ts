@@ -4,6 +4,7 @@
  */
 
 import { writeFileSync } from 'node:fs';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
@@ -36,7 +37,7 @@ type Server = Output<'cloud.list'>[number];
 type ServerSettings = Input<'cloud.add'>['settings'];
 
 const KINDS = { exchange: 'exchange-online', google: 'google-workspace' } as const;
-const TEST_WINDOW_MS = 30 * 60_000; // New rules in a cloud service can take this long to take effect.
+const TEST_WINDOW_MS = 30 * MINUTE_MS; // New rules in a cloud service can take this long to take effect.
 
 const name = arg('NAME');
 const secretArgs = { name, use: arg(oneOf(TOKEN_USES)) };

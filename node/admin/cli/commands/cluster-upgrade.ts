@@ -1,6 +1,7 @@
 /** `sealgate cluster upgrade`: records the request for a rolling upgrade, which the gateways carry out, and reports its progress. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
@@ -11,7 +12,7 @@ import { decimal } from '../core/values.ts';
 type Status = Output<'upgrade.status'>;
 
 const POLL_MS = 1000;
-const RESTART_TIMEOUT_MS = 10 * 60_000; // Twice as long as the other gateways wait by default.
+const RESTART_TIMEOUT_MS = 10 * MINUTE_MS; // Twice as long as the other gateways wait by default.
 
 export const upgradeCommand = command({
   summary: 'Upgrade the gateways one by one, stopping at the first failure',

@@ -1,6 +1,7 @@
 /** `sealgate witness`: a third vote on a machine that processes no mail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificatesExpireAtMs } from '#node/cluster/membership/authorities/node-certificates.ts';
@@ -15,7 +16,7 @@ import { joinParameters, readJoinToken } from '../core/join-token.ts';
 import { formatTime } from '../core/output.ts';
 
 const POLL_MS = 2000;
-const EXPIRY_WARNING_MS = 60 * 86_400_000;
+const EXPIRY_WARNING_MS = 60 * DAY_MS;
 
 export const commands: Commands = {
   'witness join': command({

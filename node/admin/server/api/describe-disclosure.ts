@@ -1,8 +1,9 @@
 /** Builds the audit record of a response from the procedure's declaration and the call's input. Pure. */
 import type { DescribedDisclosure } from '#domain/admin/audit/disclosure.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { AuditedResponse } from './procedure-meta.ts';
 
-const TIME_STEP_MS = 10 * 60_000; // A script that polls "the last hour" sends a new time with each call.
+const TIME_STEP_MS = 10 * MINUTE_MS; // A script that polls "the last hour" sends a new time with each call.
 const TIME_MS_MAX = 8.64e15; // The range of Date.
 
 const oneLine = (value: unknown): string =>

@@ -1,7 +1,8 @@
 /** Warnings that a client can cause at will. Their number is limited, so that they cannot fill the disk or hide other messages. */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const MINUTE_MS = 60_000;
 const LINES_PER_MINUTE = 30;
 
 /** `message` must be a constant. */

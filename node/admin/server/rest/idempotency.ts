@@ -14,13 +14,14 @@ import {
   apiRequestStream,
   type RequestOutcome,
 } from '#domain/admin/api-tokens/api-request.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { Problem, toProblemBody } from './problem.ts';
 
-const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes this long, so the gateway that started it is gone.
+const IN_PROGRESS_MS = 15 * MINUTE_MS; // No procedure takes this long, so the gateway that started it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
-const CACHE_TTL_MS = 15 * 60_000; // A client that lost a response retries within minutes.
+const CACHE_TTL_MS = 15 * MINUTE_MS; // A client that lost a response retries within minutes.
 const CACHE_CHARS_MAX = 8 * 1024 * 1024; // For all cached responses together.
 const SCAN_EVENTS = 500;
 const SCAN_EVENTS_MAX = 20_000n; // About 200 ms.

@@ -7,6 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { additionalTrustedCas, type NodeCas, type RenewalState } from '#domain/cluster/ca-renewal.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
 import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -21,7 +22,7 @@ import {
   writeCertificates,
 } from './node-certificates.ts';
 
-const RENEW_BEFORE_MS = 60 * 86_400_000;
+const RENEW_BEFORE_MS = 60 * DAY_MS;
 
 /** Returns true if the certificates or the trusted CAs changed. */
 export async function renewOwnCertificates(

@@ -10,10 +10,11 @@ import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { NewToken } from '#node/cluster/membership/join-protocol.ts';
 
-const TOKEN_TTL_MS = 3_600_000;
-const RETENTION_MS = 7 * 86_400_000; // An interrupted join must resume within a week, or needs a new token.
+const TOKEN_TTL_MS = HOUR_MS;
+const RETENTION_MS = 7 * DAY_MS; // An interrupted join must resume within a week, or needs a new token.
 const KEY_PREFIX = 'token/';
 const ID_BYTES = 8;
 const SECRET_BYTES = 32;

@@ -13,6 +13,7 @@
  *   which of them it took over (hand-back.ts).
  */
 
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { isInternalNoticeId, isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
@@ -25,7 +26,7 @@ import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.t
 import type { StandbyCheck } from './standby-check.ts';
 
 const NS_PER_MS = 1_000_000n;
-const DROPPED_RETENTION_MS = 3_600_000;
+const DROPPED_RETENTION_MS = HOUR_MS;
 const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
 const HAND_BACK_INTERVAL_MS = 1000;
 

@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { type Key, readKey, type Subkey } from 'openpgp';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { scanPackets, TAG } from './packets.ts';
 
@@ -15,7 +16,7 @@ export const KEY_SIGNATURES_MAX = 2_000; // At about 0.3 ms each, checking takes
 const CACHE_ENTRIES_MAX = 1200; // More than one message's recipients, to avoid thrashing.
 
 /** How far a partner's clock may be ahead, so that a newly created key is not rejected as future-dated. */
-export const CLOCK_SKEW_MS = 10 * 60_000;
+export const CLOCK_SKEW_MS = 10 * MINUTE_MS;
 
 /** The time at which keys are validated. As a result, keys expire CLOCK_SKEW_MS early. */
 export const validationTime = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);

@@ -4,7 +4,7 @@
  */
 
 import { createHash, createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   bitString,
   boolean,
@@ -28,7 +28,7 @@ import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 
 const SERIAL_BYTES = 16; // 127 random bits; S/MIME BR §7.1 asks for 64.
-export const BACKDATE_MS = 3_600_000; // A partner's clock may be behind ours.
+export const BACKDATE_MS = HOUR_MS; // A partner's clock may be behind ours.
 
 /** The parameters common to all certificates. */
 export interface KeyToCertify {

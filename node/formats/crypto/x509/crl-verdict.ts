@@ -4,12 +4,14 @@
  * It is `good` only if current CRLs in scope cover every reason. It is revoked if any CRL lists it, even an outdated
  * one; an outdated CRL just cannot prove that it is good.
  */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { X509Certificate } from './certificate.ts';
 import type { Crl } from './crl.ts';
 import { ALL_REASONS, type DistributionPoint } from './distribution-point.ts';
 import type { Revocation } from './revocation.ts';
 
-const CLOCK_SKEW_MS = 5 * 60_000; // A CRL issued this minute by a server whose clock is ahead of ours.
+const CLOCK_SKEW_MS = 5 * MINUTE_MS; // A CRL issued this minute by a server whose clock is ahead of ours.
 
 /** A CRL signed by the certificate's issuer, or by a signer authorised to sign CRLs for it. */
 export interface VerifiedCrl {

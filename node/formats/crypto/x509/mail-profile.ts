@@ -3,7 +3,7 @@
  * The check runs before any such certificate is signed.
  */
 
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
@@ -19,7 +19,7 @@ import {
 import { detectSubjectKind, MAIL_POLICIES, subjectViolations } from './subject-profile.ts';
 
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
-const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
+const BACKDATE_MS_MAX = 48 * HOUR_MS; // As for TLS certificates; the S/MIME rules give no number.
 
 /** Returns an empty list if the certificate may be issued. */
 export function mailProfileViolations(

@@ -1,6 +1,7 @@
 /** Parses OCSP responses (RFC 6960 §4.2). `validateOcspResponse` validates them. */
 
 import { createHash } from 'node:crypto';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -145,8 +146,8 @@ function readStatus(element: BerElement): OcspCertStatus {
 // Only the issuing CA or a responder that it certified directly may respond. The caller must check such a delegate for
 // revocation, unless its certificate has id-pkix-ocsp-nocheck.
 
-const CLOCK_SKEW_MS = 5 * 60_000;
-const DEFAULT_LIFETIME_MS = 3_600_000; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
+const DEFAULT_LIFETIME_MS = HOUR_MS; // A response without nextUpdate is valid only momentarily (§2.4); allow for clocks and caches.
 
 interface StatusFields {
   readonly thisUpdateMs: number;

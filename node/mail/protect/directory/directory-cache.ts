@@ -10,6 +10,7 @@
 import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { Lock } from '#domain/kernel/lock.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import {
   type Directory,
@@ -117,15 +118,15 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     const cached = state.cache.get(address);
     const listedUntilMs = listedUntil(directory, address);
     const isDown = isUnavailable(state);
-    const ttlMs = lookup.answerMinutes * 60_000;
-    const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * 3_600_000) : ttlMs;
+    const ttlMs = lookup.answerMinutes * MINUTE_MS;
+    const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * HOUR_MS) : ttlMs;
     const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listedUntilMs ?? 0) < validMs;
     const unknown = {
       addresses: [address],
       because: isDown ? ('silent' as const) : ('not-asked' as const),
       directory: settings.name,
       otherwise: lookup.otherwise,
-      waitMs: lookup.waitMinutes * 60_000,
+      waitMs: lookup.waitMinutes * MINUTE_MS,
       ...(listedUntilMs !== null && { isOld: true as const }),
     };
     return {

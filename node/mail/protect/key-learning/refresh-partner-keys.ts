@@ -5,13 +5,14 @@
  * Each key is checked every REFRESH_CYCLE_MS, and is fetched if the cached response is out of date (node/pki/key-search/partner-key-search.ts).
  */
 
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const REFRESH_CYCLE_MS = 4 * 3_600_000;
+const REFRESH_CYCLE_MS = 4 * HOUR_MS;
 const POLL_MS = 5_000;
 const KEYS_PER_RUN_MAX = 15; // Three per second; keys.openpgp.org allows five.
 

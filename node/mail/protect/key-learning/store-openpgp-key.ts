@@ -4,6 +4,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
@@ -18,7 +19,7 @@ const UNREVIEWED_MAX = 500;
 /** A lower limit for keys from unsigned messages, so that a flood of those does not block keys from signed ones. */
 const UNSIGNED_MAX = 100;
 
-const UPDATE_INTERVAL_MIN_MS = 86_400_000; // Keys are typically extended once a year.
+const UPDATE_INTERVAL_MIN_MS = DAY_MS; // Keys are typically extended once a year.
 const UPDATES_MAX = 10_000; // Far more than the number of keys extended on any one day.
 
 interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {

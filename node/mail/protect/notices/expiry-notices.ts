@@ -6,7 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { EXPIRY_NOTICE_STREAM, expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import {
@@ -25,8 +25,8 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type InternalNotice, sendInternalNotice } from './send-notice.ts';
 
-const POLL_MS = 3_600_000;
-const PARTNER_WARNING_MS = 14 * 86_400_000; // Enough time to request a new one. An active correspondent has sent it by then.
+const POLL_MS = HOUR_MS;
+const PARTNER_WARNING_MS = 14 * DAY_MS; // Enough time to request a new one. An active correspondent has sent it by then.
 const LISTED_MAX = 200; // The admin UI has the full list.
 
 interface NoticePorts extends ExpiryDeps {

@@ -11,6 +11,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { currentPassword } from '#domain/partners/pdf/pdf-pair.ts';
 import { allowsPdfRegistration } from '#domain/partners/pdf/pdf-policy.ts';
@@ -30,7 +31,7 @@ import { createPdfMailings, type MailingPorts } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
 const MESSENGER_BACKOFF_MIN_MS = 30_000;
-const MESSENGER_BACKOFF_MAX_MS = 3_600_000;
+const MESSENGER_BACKOFF_MAX_MS = HOUR_MS;
 
 export interface PdfWaitPorts extends MailingPorts {
   /** Sends a mailbox password to the messenger. Returns false if it was not accepted. */

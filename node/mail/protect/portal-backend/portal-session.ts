@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   isSessionValid,
   pairVisibleTo,
@@ -65,8 +66,8 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   await deps.outbox.record({ of: 'pdf-session', pair, command, meta });
 }
 
-const SESSION_IDLE_MS = 2 * 3_600_000; // Enough to write a long reply with interruptions.
-const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
+const SESSION_IDLE_MS = 2 * HOUR_MS; // Enough to write a long reply with interruptions.
+const SESSION_ABSOLUTE_MS = 12 * HOUR_MS;
 
 export const sessionSchema = z.strictObject({
   v: z.literal(1),

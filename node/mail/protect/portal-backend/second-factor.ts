@@ -11,6 +11,7 @@ import { createHash, randomInt, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { type NoticePorts, sendNotice } from '#node/mail/protect/notices/send-notice.ts';
@@ -95,7 +96,7 @@ export async function checkCode(
   meta: CommandMeta,
 ): Promise<CodeResult> {
   const pending = await openPending(deps, token);
-  if (!pending || meta.atMs - pending.madeAtMs >= CODE_VALID_MINUTES * 60_000) return { kind: 'expired' };
+  if (!pending || meta.atMs - pending.madeAtMs >= CODE_VALID_MINUTES * MINUTE_MS) return { kind: 'expired' };
   const { session, gateway } = pending;
   const isValidOnThisGateway = async (): Promise<boolean> =>
     gateway === undefined ? !(await isOffline(deps)) : gateway === deps.node;

@@ -7,6 +7,7 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { directClaim } from '#domain/mail/author.ts';
 import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/steps/encryption.ts';
@@ -33,7 +34,7 @@ import type { CallMain, FactsRequest } from '../pipeline/contracts/requests.ts';
 import { type QuarantineReason, writeToQuarantine } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
-const RECHECK_MS = 5 * 60_000;
+const RECHECK_MS = 5 * MINUTE_MS;
 
 export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
   /** Increases with the event log, and when recipients are split off to wait for a lookup. */

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { addressField, formatHeaderDate, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { buildSmsRequest, fillTemplate, type SmsValues } from '#domain/partners/sms/http-request.ts';
 import { countryCodeOf } from '#domain/partners/sms/phone-number.ts';
 import { allowsCountry, type SmsProvider } from '#domain/partners/sms/sms-settings.ts';
@@ -16,7 +17,7 @@ import { findConfirmationProblem } from './confirmation.ts';
 
 const TIMEOUT_MS = 8000; // A user is waiting for the page.
 const RESPONSE_BYTES_MAX = 65_536;
-const QUEUE_MS_MAX = 3_600_000; // A late code is useless, and the bounce tells the administrator.
+const QUEUE_MS_MAX = HOUR_MS; // A late code is useless, and the bounce tells the administrator.
 
 export interface ProviderPorts extends Pick<ProtectContext, 'models' | 'node' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openToken'>;

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -23,7 +23,7 @@ import type { ProtectContext } from '../context/context.ts';
 import { buildReportMessage, type ReportFacts, reportBody, submitterDomain } from './report-mail.ts';
 
 const POLL_MS = 600_000;
-const JITTER_MS = 4 * 3_600_000; // §4.1: avoids a peak at midnight.
+const JITTER_MS = 4 * HOUR_MS; // §4.1: avoids a peak at midnight.
 const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
 const CONCURRENCY = 8;

@@ -3,6 +3,7 @@
  * A notification is called a `Note` in the protocol. Its `series` is the password's version.
  */
 
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import {
   accountStream,
@@ -140,7 +141,7 @@ async function emailCode(
   { address: to, sender }: Pick<WebmailAccount, 'address' | 'sender'>,
 ): Promise<void> {
   const { models, node, nowMs } = ports;
-  const expiresAtMs = atMs + CODE_MINUTES * 60_000;
+  const expiresAtMs = atMs + CODE_MINUTES * MINUTE_MS;
   if (nowMs() >= expiresAtMs) return;
   const [domain = ''] = [...models.users.domains()].map((item) => item.domain).sort();
   // The sender is the only address here that the recipient knows. Every domain has a postmaster (RFC 5321 §4.5.1).

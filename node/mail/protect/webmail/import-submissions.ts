@@ -10,6 +10,7 @@
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   type VisitorSubmissionHeader,
   visitorSubmissionId,
@@ -47,7 +48,7 @@ import { resolvePdfMailboxOwner } from './pdf-mailboxes.ts';
 const POLL_MS = 500;
 const LOG_RETRY_MS = 3000;
 /** During a partition, a gateway does not know the accounts and recalls of the other side. */
-const UNKNOWN_GRACE_MS = 7 * 86_400_000;
+const UNKNOWN_GRACE_MS = 7 * DAY_MS;
 const RETURN_INTERVAL_MS = 10_000;
 /** Errors of the `keys` process, the disk or replication. */
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);

@@ -4,7 +4,7 @@
  * at the risk of a duplicate.
  */
 
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
   mailboxNotificationsDecider,
   mailboxNotificationsStream,
@@ -27,7 +27,7 @@ import type { SenderPorts } from './notify-sender.ts';
 
 type Reminder = Extract<Note, { note: 'waiting' | 'ending' }>;
 
-const EXPIRY_NOTICE_INTERVAL_MS = 86_400_000; // Two servers may each report different messages.
+const EXPIRY_NOTICE_INTERVAL_MS = DAY_MS; // Two servers may each report different messages.
 
 interface PostponedNotification {
   /** At this time, the webmail server reports whether the message is still unread. */

@@ -8,12 +8,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const REPORT_INTERVAL_MS = 60_000; // Often enough for a human reader.
-const ALERT_MS = 3_600_000;
+const ALERT_MS = HOUR_MS;
 
 const unverifiedSchema = z.object({ server: z.string(), problem: z.string(), atMs: z.number() });
 export type UnverifiedConnection = z.infer<typeof unverifiedSchema>;

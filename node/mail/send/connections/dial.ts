@@ -13,6 +13,7 @@
 import { Resolver, resolveTxt } from 'node:dns/promises';
 import { SocketAddress } from 'node:net';
 import { join } from 'node:path';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec, HopTarget } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import {
@@ -215,7 +216,7 @@ function dialWithFailover(dial: Dial, now: () => number): Dial {
 
 const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the timeout to the sender. The first message waits for it.
 const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
-const RENEW_POLL_MS = 3_600_000;
+const RENEW_POLL_MS = HOUR_MS;
 
 /** Connects to other domains' mail servers, using DNS and honouring DANE and MTA-STS. */
 export function createInternetDialler(

@@ -8,6 +8,7 @@
 
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { parseStsId, parseStsPolicy, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
@@ -16,12 +17,12 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLICIES_MAX = 20_000; // A few MB.
-const USE_UPDATE_INTERVAL_MS = 86_400_000; // More frequent updates are not worth a write.
+const USE_UPDATE_INTERVAL_MS = DAY_MS; // More frequent updates are not worth a write.
 
 const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
 const FETCH_RETRY_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
-const RENEW_MS = 86_400_000; // §3.3: refreshed daily, so that it never expires in the cache.
-const UNUSED_AFTER_MS = 30 * 86_400_000; // Unused policies are not refreshed. The next message fetches them again.
+const RENEW_MS = DAY_MS; // §3.3: refreshed daily, so that it never expires in the cache.
+const UNUSED_AFTER_MS = 30 * DAY_MS; // Unused policies are not refreshed. The next message fetches them again.
 const FAILURES_MAX = 20_000;
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)*$/i;
 

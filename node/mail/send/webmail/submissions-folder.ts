@@ -12,13 +12,14 @@ import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { syncOpenFile } from '#node/platform/files/delegated-sync.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 
 const SUFFIX = '.sgf';
 const FINISHED_FILE = /^(.+)\.sgf\.(taken|refused|unknown)$/;
-const REJECTED_RETENTION_MS = 30 * 86_400_000;
+const REJECTED_RETENTION_MS = 30 * DAY_MS;
 const IMPORTED_RETENTION_MS = 60_000; // A server's latest response may be out of date.
 
 export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused' | 'unknown';

@@ -9,13 +9,14 @@
 import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/tls-identity.ts';
 import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;
-const TOKEN_LIFETIME_MS = 86_400_000;
+const TOKEN_LIFETIME_MS = DAY_MS;
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 const tokenSchema = z.object({

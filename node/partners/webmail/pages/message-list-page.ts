@@ -1,6 +1,7 @@
 /** The message list of the inbox or the Sent folder. */
 
 import type { Language } from '#domain/kernel/language.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type PageContext, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
@@ -11,7 +12,7 @@ import { accountNav, newMessageButton } from './navigation.ts';
 import { type LockedEntry, lockedNotes } from './sign-in-pages.ts';
 
 /** The expiry date is shown once it is this close. */
-const EXPIRY_WARNING_MS = 14 * 86_400_000;
+const EXPIRY_WARNING_MS = 14 * DAY_MS;
 
 export interface MessageList {
   /** The folder that is listed. */

@@ -6,6 +6,7 @@
 import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import {
   consumeCode,
@@ -100,7 +101,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     const digits = Buffer.from(enteredCode.replace(/[\s-]/g, ''));
     if (
       !emailedCode ||
-      Date.now() - emailedCode.atMs > CODE_MINUTES * 60_000 ||
+      Date.now() - emailedCode.atMs > CODE_MINUTES * MINUTE_MS ||
       digits.length !== MAIL_CODE_DIGITS
     )
       return false;
@@ -133,7 +134,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
 }
 
 const PASSKEYS_MAX = 10;
-const CONFIRMED_MS = 10 * 60_000; // Long enough to install an authenticator app.
+const CONFIRMED_MS = 10 * MINUTE_MS; // Long enough to install an authenticator app.
 
 /** Asks for the password first, so that someone who finds an unlocked phone cannot add or remove a factor. */
 export function serveSecondFactor(root: FastifyInstance, session: Session): void {

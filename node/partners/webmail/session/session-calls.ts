@@ -1,6 +1,7 @@
 /** The calls that a session process can make to the webmail server, all limited to its own mailbox. */
 
 import type { Language } from '#domain/kernel/language.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import type { ComposeCalls } from '#node/partners/webmail/compose/compose-calls.ts';
@@ -14,7 +15,7 @@ import type { SyncPort } from '#node/platform/files/delegated-sync.ts';
 import type { Client, Methods } from '#node/platform/ipc/port.ts';
 
 /** The maximum lifetime of a session. */
-export const SESSION_MS_MAX = 12 * 3_600_000;
+export const SESSION_MS_MAX = 12 * HOUR_MS;
 
 export interface SessionStart {
   readonly id: string;

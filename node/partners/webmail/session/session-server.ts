@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { encryptWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
@@ -54,9 +55,9 @@ import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session
 import { sealSignIn } from './sign-in-details.ts';
 import { unlockWithAddressCode, unlockWithCode, unlockWithPassword } from './unlock.ts';
 
-const IDLE_MS = 30 * 60_000;
+const IDLE_MS = 30 * MINUTE_MS;
 /** The timeout for providing the second factor. */
-const SECOND_FACTOR_TIMEOUT_MS = 15 * 60_000;
+const SECOND_FACTOR_TIMEOUT_MS = 15 * MINUTE_MS;
 /** After this many wrong passwords the session ends, so further guesses must go through the rate-limited sign-in. */
 const GUESSES_MAX = 6;
 const EXIT_DELAY_MS = 500;

@@ -8,18 +8,19 @@
  */
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const DELAY_FIRST_MS = 2_000;
-const FORGET_AFTER_MS = 24 * 3_600_000;
+const FORGET_AFTER_MS = DAY_MS;
 const FAILURES_MAX = 20_000; // About 3 MB; the oldest are dropped first.
 const WRITE_AFTER_MS = 500;
 
 /** `free` failures cause no delay, to allow for typing errors. A delay over five minutes would let anyone lock the owner out. */
-const ACCOUNT_LIMITS = { free: 5, delayMsMax: 5 * 60_000 };
+const ACCOUNT_LIMITS = { free: 5, delayMsMax: 5 * MINUTE_MS };
 /** A whole office or mobile network may share one address. */
-const NETWORK_LIMITS = { free: 20, delayMsMax: 30 * 60_000 };
+const NETWORK_LIMITS = { free: 20, delayMsMax: 30 * MINUTE_MS };
 
 const atMs = z.number().nonnegative();
 const digest = z.string().regex(/^[\w-]{1,64}$/);

@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { KeyedLock } from '#domain/kernel/lock.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { mailboxStem } from '#domain/partners/webmail/mailbox-name.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
@@ -34,7 +34,7 @@ const TOMBSTONE_MS = 30 * DAY_MS;
 const TOMBSTONE_WITHOUT_EXPIRY_MS = 400 * DAY_MS;
 const TIME_DIGITS = 15;
 /** Gives the message timers (message-timers.ts) time to act first, since they send the notifications. */
-const EXPIRY_GRACE_MS = 3_600_000;
+const EXPIRY_GRACE_MS = HOUR_MS;
 
 const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;
 const itemKey = (mailbox: string, name: string): string => `item/${mailbox}/${name}`;

@@ -6,6 +6,7 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -20,7 +21,7 @@ const RESERVATION_TIMEOUT_MS = 600_000;
 /** How long a gateway that released a submission must leave it to the others. Longer than a poll. */
 const RELEASE_COOLDOWN_MS = 30_000;
 /** After this, no gateway is likely to know the mailbox, and the one that has the submission keeps it. */
-const RELEASE_AGE_MS_MAX = 86_400_000;
+const RELEASE_AGE_MS_MAX = DAY_MS;
 
 export interface Outbox {
   /** Oldest first, since names start with a timestamp. */

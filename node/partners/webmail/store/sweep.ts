@@ -5,14 +5,15 @@
  */
 
 import { statSync } from 'node:fs';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { MailboxItem, MailboxStore } from './mailbox-store.ts';
 
 const EXPIRY_INTERVAL_MS = 60_000;
-const RECONCILE_INTERVAL_MS = 86_400_000;
+const RECONCILE_INTERVAL_MS = DAY_MS;
 const BATCH_SIZE = 500;
-const ORPHAN_AGE_MS = 3_600_000; // The row of a newer file may still be being written.
+const ORPHAN_AGE_MS = HOUR_MS; // The row of a newer file may still be being written.
 
 export interface SweepPorts {
   readonly store: MailboxStore;

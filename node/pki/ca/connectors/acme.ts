@@ -7,6 +7,7 @@
  * reading the authorization may trigger another email.
  */
 import { z } from 'zod';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import {
@@ -23,7 +24,7 @@ import { readOrder, type StoredOrder, serializeOrder } from './acme-order.ts';
 import type { Connector, EnrolmentRequest, IssuerResponse } from './connector.ts';
 import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
 
-const CHALLENGE_POLL_MS = 10 * 60_000; // The email itself advances the order; this poll only detects that the CA gave up.
+const CHALLENGE_POLL_MS = 10 * MINUTE_MS; // The email itself advances the order; this poll only detects that the CA gave up.
 const ORDER_POLL_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
 
 /** Problems that are not specific to this user (RFC 8555 §6.7). */

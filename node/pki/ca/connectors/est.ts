@@ -2,6 +2,8 @@
  * Enrollment over Secure Transport: RFC 7030 §4.1 (CA certificates) and §4.2 (requests), with the encodings of RFC 8951
  * §3. `url` is the base URL of the operations, such as `https://ca.example/.well-known/est/mail`.
  */
+
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -53,7 +55,7 @@ function readKeyAttribute(attribute: BerCursor): KeyAlgorithm | undefined {
 
 const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
 const RESPONSE_BYTES_MAX = 1024 * 1024; // Enough for all certificates of a long-lived CA.
-const DEFAULT_RETRY_MS = 3_600_000; // For a server that omits the mandatory Retry-After.
+const DEFAULT_RETRY_MS = HOUR_MS; // For a server that omits the mandatory Retry-After.
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 

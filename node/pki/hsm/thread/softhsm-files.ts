@@ -5,10 +5,11 @@
 import { closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { TokenDetails } from './token-session.ts';
 
 /** Linux writes files back within a minute. Older files are skipped, since a token may have thousands. */
-const RECENT_MS = 10 * 60_000;
+const RECENT_MS = 10 * MINUTE_MS;
 /** Timestamp granularity: within this time a file can change again and keep its ctime. */
 const TICK_MS = 2000;
 /** From other users' tokens in the same folder, and from objects that were just destroyed. */

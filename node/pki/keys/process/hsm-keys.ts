@@ -7,6 +7,7 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
@@ -95,7 +96,7 @@ export interface HsmKeysDeps {
 }
 
 /** Long enough to sign and record a new OpenPGP key. */
-const UNRECORDED_MS = 10 * 60_000;
+const UNRECORDED_MS = 10 * MINUTE_MS;
 
 export class HsmKeys {
   readonly #deps: HsmKeysDeps;

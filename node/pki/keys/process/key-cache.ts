@@ -10,6 +10,7 @@ import { LRUCache } from 'lru-cache';
 import type { PrivateKey } from 'openpgp';
 import { z } from 'zod';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { fromRecordedSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
@@ -22,7 +23,7 @@ import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const CACHED_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
-const CACHE_MS_MAX = 10 * 60_000;
+const CACHE_MS_MAX = 10 * MINUTE_MS;
 const HSM_KEY_CACHE_MS = 5_000; // Short, because another gateway may soon be able to reach the key too.
 /** The event that carries a key's secret is the first of its stream. */
 const SECRET_VERSION = 1;

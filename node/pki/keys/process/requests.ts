@@ -1,6 +1,7 @@
 /** The request schemas of the `keys` process. Every request on the socket is validated against them first. */
 
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
@@ -48,7 +49,7 @@ const LIFETIME_SECONDS_MAX = 100 * 366 * 86_400;
 
 const OWNERS_MAX = 1000; // The number of our addresses in one key.
 
-const LOAN_MS_MAX = 3_600_000; // Long enough to create a CA and sign CRLs.
+const LOAN_MS_MAX = HOUR_MS; // Long enough to create a CA and sign CRLs.
 
 const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);

@@ -6,13 +6,14 @@
  * first. While the token is unreachable, operations reject with `unavailable` and callers wait.
  */
 import { randomBytes } from 'node:crypto';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { WrappingKey } from './wrapping.ts';
 
 const VERSION = 2;
 export const TOKEN_KEY_ID_BYTES = 16;
-const CACHE_MS_MAX = 10 * 60_000;
+const CACHE_MS_MAX = 10 * MINUTE_MS;
 const CACHE_ENTRIES_MAX = 5_000;
 
 export type TokenPort = Pick<

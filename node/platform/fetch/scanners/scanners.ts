@@ -7,6 +7,7 @@
 import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Scanner, scannerName } from '#node/platform/config/scan-settings.ts';
 import { clamdSignatureTime, scanWithClamd } from './clamd.ts';
 import { connectToScanner, type TlsConnector } from './connection.ts';
@@ -34,9 +35,9 @@ const CHECK_INTERVAL_MS = 60_000;
 /** Ends a scan whose scanner keeps sending without ever finishing. */
 const TIMEOUTS_PER_SCAN = 10;
 /** ClamAV publishes signatures daily. */
-const SIGNATURE_AGE_MS_MAX = 3 * 24 * 3_600_000;
+const SIGNATURE_AGE_MS_MAX = 3 * DAY_MS;
 /** A scanner's configuration can change without an outage. */
-const PROBE_INTERVAL_MS = 6 * 3_600_000;
+const PROBE_INTERVAL_MS = 6 * HOUR_MS;
 /** Messages that a scanner must not report as clean. */
 const PROBES = [
   ['eicar', eicarMessage],

@@ -23,9 +23,8 @@ import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption } from '#ui/components/text.tsx';
+import { SECOND_MS } from '#ui/components/time-units.ts';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
-
-const SECOND_MS = 1000;
 
 export function SourcesForm({ state }: { state: KeySearchState }) {
   const { t } = useTranslation();

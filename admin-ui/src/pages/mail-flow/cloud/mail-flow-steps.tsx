@@ -18,6 +18,7 @@ import { InlineForm } from '#ui/components/forms.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { BodyText, LongText } from '#ui/components/text.tsx';
+import { MINUTE_MS } from '#ui/components/time-units.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { CloudStep, Commands, type StepProps } from './cloud-step.tsx';
@@ -25,7 +26,7 @@ import { CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 type TestDirection = 'out' | 'in';
 
 const POLL_MS = 3_000;
-const LOOKBACK_MS = 10 * 60_000; // The operator may send the message before opening this step.
+const LOOKBACK_MS = 10 * MINUTE_MS; // The operator may send the message before opening this step.
 
 const TONES = {
   nothing: 'calm',

@@ -4,6 +4,7 @@ import { Autocomplete, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
+import { DAY_MS } from '#ui/components/time-units.ts';
 import { useDayNames } from './policy-context.ts';
 
 export interface Time {
@@ -78,7 +79,6 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
 }
 
 const MONDAY = Date.UTC(2024, 0, 1);
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** The abbreviated name of a weekday. Index 0 is Monday. */
 export const weekdayName = (index: number, language: string): string =>

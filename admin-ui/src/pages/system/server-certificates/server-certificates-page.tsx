@@ -18,11 +18,12 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { DAY_MS } from '#ui/components/time-units.ts';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 3000; // An ACME order takes seconds.
-const SOON_MS = 14 * 86_400_000; // The same threshold as the alert.
+const SOON_MS = 14 * DAY_MS; // The same threshold as the alert.
 
 /** The certificate of a domain's host name is always shared. */
 const WITHOUT_LOCAL = {

@@ -1,6 +1,7 @@
 /** Formats the value of a setting with its unit, which is the suffix of its name. */
 import type { TFunction } from 'i18next';
 import { formatBytes, formatDuration } from '#ui/components/format.tsx';
+import { DAY_MS, HOUR_MS } from '#ui/components/time-units.ts';
 
 const UNITS = {
   size: [
@@ -10,8 +11,8 @@ const UNITS = {
     ['B', 1],
   ],
   duration: [
-    ['d', 86_400_000],
-    ['h', 3_600_000],
+    ['d', DAY_MS],
+    ['h', HOUR_MS],
     ['m', 60_000],
     ['s', 1000],
     ['ms', 1],

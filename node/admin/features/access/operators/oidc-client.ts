@@ -8,6 +8,7 @@
 import type { Configuration } from 'openid-client';
 import type { Grant } from '#domain/admin/operators/provider-grant.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import {
   hasOverage,
@@ -24,7 +25,7 @@ import type { SignInDeps } from './sign-in-deps.ts';
 const RETURN_PATH = '/sign-in/return';
 const PROBLEM_CHARS_MAX = 600;
 /** Anyone can start a sign-in, so discovery is cached to stop them flooding the provider through the gateway. */
-const DISCOVERY_TTL_MS = 5 * 60_000;
+const DISCOVERY_TTL_MS = 5 * MINUTE_MS;
 const FAILURE_TTL_MS = 5_000;
 /** Errors that concern the user. Others, such as `invalid_client` for an expired secret, say nothing about the account. */
 const ACCOUNT_ERROR_CODES = [

@@ -2,6 +2,7 @@
 
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { getOperatorRights } from '#node/admin/server/api/operator-rights.ts';
 import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -31,8 +32,6 @@ interface OperatorAccount extends OperatorRow {
   readonly passwordHash: string;
   readonly passwordChangedAtMs?: number | undefined;
 }
-
-const HOUR_MS = 3_600_000;
 
 interface NewOperator extends Pick<OperatorRow, 'id' | 'name' | 'roles' | 'ownRoles' | 'mustChange'> {
   readonly organisation?: string | undefined;

@@ -3,11 +3,12 @@
  * between two steps so that any gateway can handle the second.
  */
 
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
-const TICKET_TTL_MS = 15 * 60_000; // Enough time to install an app or fetch a security key.
+const TICKET_TTL_MS = 15 * MINUTE_MS; // Enough time to install an app or fetch a security key.
 
 export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string> =>
   keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(throwRefusal);

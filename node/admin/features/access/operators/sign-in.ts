@@ -10,6 +10,7 @@ import {
   SESSION_IDLE_MS,
   type Session,
 } from '#domain/admin/operators/session.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
@@ -38,8 +39,8 @@ import { getSignInPolicy, selfActor } from './sign-in-deps.ts';
 
 const TOKEN_BYTES = 32;
 /** Activity is recorded at this interval, not per request. A session may therefore idle out this much early, but never late. */
-const ACTIVITY_RECORD_INTERVAL_MS = 5 * 60_000;
-export const RECENT_AUTH_MS = 10 * 60_000; // Long enough for one task with several dangerous steps.
+const ACTIVITY_RECORD_INTERVAL_MS = 5 * MINUTE_MS;
+export const RECENT_AUTH_MS = 10 * MINUTE_MS; // Long enough for one task with several dangerous steps.
 
 const newToken = (): string => randomBytes(TOKEN_BYTES).toString('base64url');
 

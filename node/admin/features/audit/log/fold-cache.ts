@@ -4,11 +4,12 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 const PENDING_FOLDS_MAX = 8; // More than the number of concurrent auditors.
-const IDLE_TTL_MS = 5 * 60_000; // Someone reading a page makes another request within this time.
+const IDLE_TTL_MS = 5 * MINUTE_MS; // Someone reading a page makes another request within this time.
 const ABANDON_TIMEOUT_MS = 15_000; // The UI polls for progress every second.
 
 export interface Progress {

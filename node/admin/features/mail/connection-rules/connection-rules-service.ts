@@ -7,6 +7,7 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   compileRules,
   type ExplainedConnection,
@@ -199,7 +200,7 @@ async function findAffectedMessages(
   return [...affected.values()].sort((a, b) => b.mails - a.mails);
 }
 
-const LOOKBACK_MS = 7 * 86_400_000; // Long enough to include a server that sends weekly.
+const LOOKBACK_MS = 7 * DAY_MS; // Long enough to include a server that sends weekly.
 const PROBLEMS_MAX = 50;
 
 const LIMIT_NAMES = Object.keys(receiveLimitsSchema.shape) as readonly LimitName[];

@@ -2,6 +2,7 @@
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {
   checkDkimRecord,
@@ -60,7 +61,7 @@ export interface RecordLookupResult {
 
 const DNS_TIMEOUT_MS = 10_000;
 /** Covers the retry period, plus a few days for servers that verify late. */
-const RECORD_RETENTION_MS = 14 * 86_400_000;
+const RECORD_RETENTION_MS = 14 * DAY_MS;
 
 /** 2048 bits, per RFC 8301 §3.2. Longer keys do not always fit in one DNS response. */
 const KEY_TYPES: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: KeyAlgorithm }[] = [

@@ -7,6 +7,7 @@
 
 import { join } from 'node:path';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
@@ -36,7 +37,7 @@ import {
 } from './alert-state.ts';
 
 const BATCH_SIZE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
-const RETRY_MS_MAX = 15 * 60_000; // The retry delay equals the time since the first failure, so it doubles up to this limit.
+const RETRY_MS_MAX = 15 * MINUTE_MS; // The retry delay equals the time since the first failure, so it doubles up to this limit.
 
 export interface MonitorDeps extends SenderDeps {
   readonly log: Log;

@@ -6,10 +6,11 @@
  */
 import { z } from 'zod';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Alert, AlertCode } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
-const HISTORY_RETENTION_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
+const HISTORY_RETENTION_MS = 90 * DAY_MS; // Long enough to spot recurring problems.
 
 const RESOLVED_RECORDS_MAX = 500; // The admin UI loads the whole history at once.
 

@@ -2,13 +2,13 @@
 
 import { findClockDrifts } from '#domain/cluster/clock-drift.ts';
 import { isVoting } from '#domain/cluster/gateway-role.ts';
-import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterSummary, MemberSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 
-const DRIFT_CRITICAL_MS = 5 * 60_000; // From here on, CRLs and OCSP responses are rejected.
+const DRIFT_CRITICAL_MS = 5 * MINUTE_MS; // From here on, CRLs and OCSP responses are rejected.
 const OFFLINE_CRITICAL_MS = 6 * HOUR_MS; // Time to repair or recover before mail begins to wait.
 
 /** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */

@@ -3,6 +3,7 @@
  * is its storage use, and `ending` means expiring.
  */
 
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { formatReason, reason as reasonOf } from '#domain/policy/reasons.ts';
 import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -15,7 +16,7 @@ import { webmailAlerts } from './webmail-health.ts';
 
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
-const QUEUE_OLD_MS = 60 * 60_000; // Longer than greylisting lasts (RFC 6647 §5).
+const QUEUE_OLD_MS = HOUR_MS; // Longer than greylisting lasts (RFC 6647 §5).
 const REVOCATION_FAILED = formatReason(reasonOf('step.revocation-unknown', { cause: '' })).trim();
 /** The causes of `mails-waiting` that have texts of their own. */
 const WAIT_CAUSES = { reader: READER_NOT_STARTED, revocation: REVOCATION_FAILED, scan: SCAN_PENDING };
@@ -86,7 +87,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });
   }
   if (queue.oldestMs !== null && nowMs - queue.oldestMs > QUEUE_OLD_MS) {
-    const hours = Math.floor((nowMs - queue.oldestMs) / 3_600_000);
+    const hours = Math.floor((nowMs - queue.oldestMs) / HOUR_MS);
     raise('amber', 'queue-stuck', { count: queue.waiting, hours });
   }
   for (const { reason, mails } of status.line.waits) {

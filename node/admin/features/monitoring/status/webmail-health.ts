@@ -1,6 +1,6 @@
 /** Webmail's part of the status: the state of its servers, the messages waiting for them, and their alerts. */
 
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
@@ -34,7 +34,7 @@ export function readWebmailHealth(
 
 const MEGABYTE = 1024 * 1024;
 const GRACE_MS = 3 * MINUTE_MS; // Longer than a reboot.
-const EXPIRY_WARNING_MS = 14 * 24 * 60 * MINUTE_MS; // An automatic renewal has happened by then.
+const EXPIRY_WARNING_MS = 14 * DAY_MS; // An automatic renewal has happened by then.
 const FREE_BYTES_WARN = 1024 * MEGABYTE;
 
 /** Derives alerts from the health of the webmail servers. Pure. */

@@ -11,6 +11,7 @@
  * it. All are checked if that one fails, and once a day.
  */
 import { randomUUID } from 'node:crypto';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
   type HsmKeyUris,
   hasSealedCopy,
@@ -25,9 +26,9 @@ import { errorCode, execute } from '#node/storage/ledger/execute.ts';
 
 const POLL_MS = 5_000;
 const RETRY_MS_MIN = 60_000;
-const RETRY_MS_MAX = 24 * 3_600_000;
+const RETRY_MS_MAX = DAY_MS;
 /** The backoff limit for a key that no gateway can reach, because messages are waiting for it. */
-const UNREACHABLE_RETRY_MS_MAX = 10 * 60_000;
+const UNREACHABLE_RETRY_MS_MAX = 10 * MINUTE_MS;
 /** A single key may be broken; this many failures in a row mean that the HSM is unreachable. */
 const FAILURES_MAX = 3;
 

@@ -11,12 +11,13 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import { join } from 'node:path';
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { JobEntry, UnfinishedImport } from './imports-types.ts';
 
 const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
-const RETENTION_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
+const RETENTION_MS = 30 * DAY_MS; // After this long, the import is considered abandoned.
 
 const headerSchema = z.object({
   fileName: z.string(),

@@ -8,6 +8,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
   type ImportPurpose,
   importFile,
@@ -43,7 +44,7 @@ function toCsv(entries: readonly JobEntry[]): Buffer {
 const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
 const JOBS_MAX = 4; // Keeps the latest reports. One job runs at a time and the others wait.
 const ENTRIES_PER_BATCH = 500;
-const IDLE_MS = 10 * 60_000; // An upload idle for this long is abandoned and must not leave private keys in memory.
+const IDLE_MS = 10 * MINUTE_MS; // An upload idle for this long is abandoned and must not leave private keys in memory.
 
 interface Job {
   state: 'receiving' | 'running' | 'done';

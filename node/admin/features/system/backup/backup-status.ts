@@ -1,11 +1,12 @@
 /** This gateway's backup status and alerts, derived from the event log. */
 import { isBackupOverdue, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 
 /** A backup dated further ahead was made with a wrong clock, and must not suppress the ones due until then. */
-const CLOCK_SKEW_MS_MAX = 3_600_000;
+const CLOCK_SKEW_MS_MAX = HOUR_MS;
 
 export function getBackupStatus(
   { models: { backups, erasures }, settings: { node } }: Pick<ServiceDeps, 'models' | 'settings'>,

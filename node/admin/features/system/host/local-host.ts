@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -70,7 +71,7 @@ export function runHostAction(
       return restart(deps, request.process, actor);
     case 'log-level': {
       const { level, minutes } = request;
-      writeLogLevel(deps.layout, level && { level, untilMs: Date.now() + minutes * 60_000 });
+      writeLogLevel(deps.layout, level && { level, untilMs: Date.now() + minutes * MINUTE_MS });
       return recordAction(deps, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, actor);
     }
   }

@@ -10,6 +10,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
@@ -19,7 +20,7 @@ import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 
 const CONNECTIONS_MAX = 100; // A CA validates from a handful of locations.
 const REQUEST_TIMEOUT_MS = 10_000;
-const ABANDONED_AFTER_MS = 5 * 60_000; // The ordering gateway may die. It waits two minutes for a challenge.
+const ABANDONED_AFTER_MS = 5 * MINUTE_MS; // The ordering gateway may die. It waits two minutes for a challenge.
 
 const requestSchema = z.object({
   id: z.string(),

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { ia5String, implicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { extension } from '#node/formats/crypto/x509/certificate-content.ts';
@@ -62,8 +63,8 @@ export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrd
 
 const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 30_000;
-const ATTEMPT_TIMEOUT_MS = 8 * 60_000; // Less than the ten minutes that a gateway has for a shared certificate.
-const CLOCK_SKEW_MS = 5 * 60_000;
+const ATTEMPT_TIMEOUT_MS = 8 * MINUTE_MS; // Less than the ten minutes that a gateway has for a shared certificate.
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 
 const orderSchema = z.object({
   status: z.string(),

@@ -14,6 +14,7 @@ import {
   type UpgradeStep,
   upgradeDecider,
 } from '#domain/cluster/upgrade.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -204,7 +205,7 @@ function upgradeService(
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
       const gateways = upgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
-      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // `patienceMs` is the timeout for each step.
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS }; // `patienceMs` is the timeout for each step.
       await executeCommand(deps, { type: 'BeginUpgrade', ...request }, actor);
     },
     /** Resumes after a failure, at the gateway where the upgrade stopped. */

@@ -2,6 +2,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import { callHandlers } from '#node/platform/ipc/port.ts';
@@ -14,7 +15,7 @@ import { listMaintainers } from './plan-import.ts';
 
 const MEMORY_MB = 256; // 200,000 users in the file, and as many others in the lists. V8 collects less often with more.
 const YOUNG_MB = 6;
-const TIMEOUT_MS = 10 * 60_000; // The largest file takes under a minute on an idle machine.
+const TIMEOUT_MS = 10 * MINUTE_MS; // The largest file takes under a minute on an idle machine.
 const LARGE_LIST_ENTRIES = 20_000;
 const FILES_MAX = 5; // Each waiting file holds its upload in memory.
 const SLICE_ENTRIES = 200; // Small enough to be freed by the next minor collection.

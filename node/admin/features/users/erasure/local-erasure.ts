@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Lock } from '#domain/kernel/lock.ts';
-import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
@@ -26,7 +26,7 @@ const progressSchema = z.object({
   offsets: z.record(z.string(), z.number()),
 });
 
-const SAVE_EVERY_MS = 3_600_000;
+const SAVE_EVERY_MS = HOUR_MS;
 
 interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
   readonly traces: Pick<LocalTraces, 'scrub'>;

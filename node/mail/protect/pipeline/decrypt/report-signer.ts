@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -13,7 +14,7 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { SignerAnnouncement } from '../contracts/discovered-keys.ts';
 import type { CallMain } from '../contracts/requests.ts';
 
-const CACHE_TTL_MS = 5 * 60_000; // A deleted external user is learned again within five minutes.
+const CACHE_TTL_MS = 5 * MINUTE_MS; // A deleted external user is learned again within five minutes.
 const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 
 /** The last announcement for each address. */

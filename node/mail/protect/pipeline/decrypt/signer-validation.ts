@@ -10,6 +10,7 @@ import { LRUCache } from 'lru-cache';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { LayerReport, TimeStampReport } from '#domain/mail/structure/verdict.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
@@ -18,7 +19,7 @@ import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { CallMain } from '../contracts/requests.ts';
 import type { UnwrapContext } from './layer.ts';
 
-const CLOCK_SKEW_MS = 5 * 60_000; // Allows for a TSA's clock running ahead. A time stamp further in the future proves nothing.
+const CLOCK_SKEW_MS = 5 * MINUTE_MS; // Allows for a TSA's clock running ahead. A time stamp further in the future proves nothing.
 
 const CACHE_TTL_MS = 10_000;
 const CACHE_ENTRIES_MAX = 500; // Frequent senders per thread; a few hundred bytes each.
