@@ -81,9 +81,11 @@ export function createWorkbookReader(
             row = row + 1;
             column = -1;
           }
-          if (name === 'c') column = r ? parseColumnIndex(r) : column + 1;
-          type = t;
-          style = Number(s ?? 0);
+          if (name === 'c') {
+            column = r ? parseColumnIndex(r) : column + 1;
+            type = t;
+            style = Number(s ?? 0);
+          }
         },
         close(name, content) {
           if (name === 'c') writeCell(row, column, formatCell(text.take(), type, style));

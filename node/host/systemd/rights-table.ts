@@ -66,7 +66,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Principal, ...Principal[]]>
   portalSocket: ['protect', 'portal'],
   shadowSocket: ['peer', 'receive', 'protect'],
   progressSocket: ['peer', 'protect', 'send'],
-  othersSocket: ['peer', 'keys', 'web'],
+  peerRequestSocket: ['peer', 'keys', 'web'],
   webSocket: ['web'], // And root, through the CLI.
   traceSocket: ['web', 'peer'],
   deliveriesSocket: ['web', 'protect'],

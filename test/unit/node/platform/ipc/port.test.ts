@@ -55,8 +55,8 @@ async function sockets(ledger: IpcClient<LedgerCalls, LedgerStreams>, keys: Keys
   await startIpcServer('socket', { calls: { count: () => 1 }, onFault });
   // @ts-expect-error: a handler is missing.
   await startIpcServer<Greeter>('socket', { calls: { count: () => 1 }, onFault });
-  // @ts-expect-error: a handler that the port does not allow.
   await startIpcServer<Greeter>('socket', {
+    // @ts-expect-error: a handler that the port does not allow.
     calls: { greet: () => '', count: () => 1, erase() {} },
     onFault,
   });
