@@ -106,7 +106,7 @@ async function findPositions(store: LevelStore, ids: readonly string[]): Promise
       if (!value) return null;
       const position = readPosition(value);
       const event = position === null ? null : await store.eventAt(position);
-      if (event?.id !== ids[i])
+      if (!event || event.id !== ids[i])
         throw recordDamage(store, damagedEventError(position ?? 0n, 'does not match its id index entry'));
       return event.position;
     }),

@@ -48,6 +48,6 @@ export async function publishedVersions(
 export async function taggedVersions({ gitHost }: Sources, repository: string): Promise<string[]> {
   const refs = await run('git', ['ls-remote', '--tags', '--refs', '--', `${gitHost}/${repository}`]);
   return [...refs.matchAll(/\trefs\/tags\/(?:v([\d.]+)|NSS_([\d_]+)_RTM)$/gm)].map(
-    ([, dotted, nss]) => dotted ?? nss.replaceAll('_', '.'),
+    ([, dotted, nss]) => dotted ?? nss!.replaceAll('_', '.'),
   );
 }

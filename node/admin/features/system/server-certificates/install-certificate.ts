@@ -54,7 +54,7 @@ async function changeSettings(
   const result = await createSupervisorClient(layout).reload(rollback);
   if (result.kind === 'done' && result.undone)
     throw new AdminRefusal('not-allowed', 'serverCertificates.restored', {
-      detail: result.failed[0]?.problem,
+      detail: result.failed[0]?.problem ?? '',
     });
   await record();
   if (result.kind !== 'done')
