@@ -6,12 +6,13 @@ import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';
 
 export const PASSWORD = 'quince ladder tempest violin';
+const START_MS = 30_000;
 
 export async function allowPasswordOnly(admin: AdminClient): Promise<void> {
   // The first operator is recorded after the default policy, which would otherwise replace this one.
   const hasStarted = async (): Promise<boolean> =>
     (await admin.query<{ id: string }[]>('operators.list')).some(({ id }) => id === 'admin');
-  await until(hasStarted, 'the first operator');
+  await until(hasStarted, START_MS, () => 'the first operator');
   await admin.mutate('signIn.setPolicy', { secondFactor: false, reason: 'passwords only' });
 }
 

@@ -79,14 +79,22 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
   await gateway.start();
   await stage.send({ to: [bob], subject: 'Waits' });
   const queued = async () => (await gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', {})).rows;
-  await until(async () => /no route named clinic/.test((await queued())[0]?.lastAnswer ?? ''), SOON_MS);
+  await until(
+    async () => /no route named clinic/.test((await queued())[0]?.lastAnswer ?? ''),
+    SOON_MS,
+    () => 'the message is not deferred',
+  );
   assert.deepEqual(
     (await queued()).map(({ sender, route }) => [sender, route]),
     [[alice, 'clinic']],
   );
-  await until(async () => {
-    const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
-    return alarms.some(({ code, severity }) => code === 'route-unknown' && severity === 'red');
-  }, SOON_MS);
+  await until(
+    async () => {
+      const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
+      return alarms.some(({ code, severity }) => code === 'route-unknown' && severity === 'red');
+    },
+    SOON_MS,
+    () => 'no route-unknown alert',
+  );
   assert.deepEqual(bypassed(), []);
 });
