@@ -131,9 +131,9 @@ describe('the cluster page', () => {
       web.deps.gateways,
       'queryAll',
       async (query: (node: string, isOutdated: boolean) => unknown) => [
-        { node: 'gw-2-b', name: 'gw-2', answer: null },
-        { node: 'gw-3-c', name: 'gw-3', answer: null },
-        { node: 'gw-4-d', name: 'gw-4', answer: await query('gw-4-d', false) },
+        { node: 'gw-2-b', name: 'gw-2', response: null },
+        { node: 'gw-3-c', name: 'gw-3', response: null },
+        { node: 'gw-4-d', name: 'gw-4', response: await query('gw-4-d', false) },
       ],
     );
     for (const [name, path] of [

@@ -9,7 +9,7 @@ import {
 } from '../../../admin-ui/src/pages/mail-flow/connection-rules/rule-order.ts';
 
 // Imported by URL, because the module's types need the DOM library.
-const { positionFor, RULE_TEMPLATES } = await import(
+const { findRulePosition, RULE_TEMPLATES } = await import(
   import.meta.resolve('../../../admin-ui/src/pages/policy/editor/rule-templates.ts')
 );
 
@@ -24,17 +24,17 @@ it('puts a template above the general rules of the starter rule sets', () => {
     ['everything-or-pdf', 'Outgoing, always encrypted'],
   ] as const) {
     const { rules } = ruleSetTemplate(name, ['hr@example.org']);
-    for (const rule of [exempt, hr]) assert.equal(rules[positionFor(rules, rule)]?.name, next);
+    for (const rule of [exempt, hr]) assert.equal(rules[findRulePosition(rules, rule)]?.name, next);
   }
-  assert.equal(positionFor([exempt, rest], hr), 0);
+  assert.equal(findRulePosition([exempt, rest], hr), 0);
 });
 
 it('never puts an exemption above a rule that always encrypts particular mail', () => {
   const foreign: Rule = { ...rest, when: { all: [OUTGOING, { senderIsOurs: false }] } };
-  assert.equal(positionFor([{ ...rest, disabled: true }, hr, rest], exempt), 2);
-  assert.equal(positionFor([foreign, hr, rest], exempt), 2);
-  assert.equal(positionFor([foreign, { ...hr, disabled: true }, rest], exempt), 2);
-  assert.equal(positionFor([rest, hr], exempt), 0, 'no mail reaches the stricter rule');
+  assert.equal(findRulePosition([{ ...rest, disabled: true }, hr, rest], exempt), 2);
+  assert.equal(findRulePosition([foreign, hr, rest], exempt), 2);
+  assert.equal(findRulePosition([foreign, { ...hr, disabled: true }, rest], exempt), 2);
+  assert.equal(findRulePosition([rest, hr], exempt), 0, 'no mail reaches the stricter rule');
 });
 
 it('keeps a connection rule for one client ahead of a new rule for its network', () => {

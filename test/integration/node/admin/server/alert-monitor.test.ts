@@ -55,7 +55,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
     fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
     isLeader: async () => true,
-    gateways: { ask: async () => [] },
+    gateways: { queryAll: async () => [] },
     others: { waiting: async () => null },
     ...more,
   });

@@ -47,7 +47,7 @@ describe('a disclosure', () => {
       name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
     const ports = {
       disclose,
-      guard: { covers: () => false },
+      guard: { isGuarded: () => false },
       cloud: { words },
       logExport: { begin: async () => ({ path: '/somewhere' }) },
     };

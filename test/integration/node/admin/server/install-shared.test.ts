@@ -38,7 +38,7 @@ async function pair(t: TestContext, server: SharedCertificateServer) {
       layout,
       log: pino({ level: 'silent' }),
       nowMs: () => state.nowMs,
-      models: { sharedCertificates: { of } },
+      models: { sharedCertificates: { get: of } },
       ledger: { status: async () => ({ damagedAt: null }) },
     };
     const start = () =>

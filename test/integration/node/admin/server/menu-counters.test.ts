@@ -21,8 +21,8 @@ async function countersFor(t: TestContext, role: Role, queue: object): Promise<M
 }
 
 const QUEUE = {
-  heldEverywhere: async () => ({ total: 3, silent: [] }),
-  queuedEverywhere: async () => ({ total: 7, silent: ['gateway-2'] }),
+  listQuarantinedEverywhere: async () => ({ total: 3, silent: [] }),
+  listQueuedEverywhere: async () => ({ total: 7, silent: ['gateway-2'] }),
 };
 
 it('counts what needs attention, and says if a gateway is missing from a count', async (t) => {
@@ -47,7 +47,7 @@ it('reports a count that failed as unknown, and keeps the others', async (t) => 
   const listQuarantinedEverywhere = () => Promise.reject(new Error('no disk'));
   const { quarantined, queued } = await countersFor(t, 'administrator', {
     ...QUEUE,
-    heldEverywhere: listQuarantinedEverywhere,
+    listQuarantinedEverywhere: listQuarantinedEverywhere,
   });
   assert.deepEqual([quarantined, queued?.count], [null, 7]);
 });

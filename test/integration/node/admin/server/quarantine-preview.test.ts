@@ -63,10 +63,10 @@ async function twoGateways(t: TestContext) {
   });
   const there = createLocalQueue({ ...parts, quarantine, journal: { write() {} }, traces: {} as never });
   const gateways = {
-    isAlone: false,
+    isStandalone: false,
     self: () => ({ node: 'one', name: 'gw-1' }),
-    ask: async (query: (node: string) => unknown) => [
-      { node: 'two', name: 'gw-2', answer: await query('two') },
+    queryAll: async (query: (node: string) => unknown) => [
+      { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
   const empty = { held: () => [], candidates: () => [] } as unknown as LocalQueue;

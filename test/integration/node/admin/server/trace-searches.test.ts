@@ -33,7 +33,7 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
   const list = async (query: object) => assert.ok(!('isExport' in query));
   const apiOf = (name: string) =>
     adminRouter.createCaller({
-      services: { disclose, queue: { queuedEverywhere: list, heldEverywhere: list } },
+      services: { disclose, queue: { listQueuedEverywhere: list, listQuarantinedEverywhere: list } },
       trace: { search: async () => ({ rows: [], next: null, silent: [] }), get: async () => ({ mail: {} }) },
       caller: {
         actor: name,

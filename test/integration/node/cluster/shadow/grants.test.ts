@@ -40,7 +40,7 @@ function claimant(t: TestContext): {
     store,
     getOwnerNotes: () => notes,
     standby: { recordContact: () => {} },
-    takeover: { stateOf: () => ({ epoch: 2, owner: 'c' }), refusalOf: () => null },
+    takeover: { getSpoolState: () => ({ epoch: 2, owner: 'c' }), findNewerClaim: () => null },
   } as unknown as Parameters<typeof copyRoutes>[0]);
   const post = routes.find(({ method }) => method === 'POST')!;
   return {

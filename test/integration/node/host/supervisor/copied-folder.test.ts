@@ -17,9 +17,9 @@ const copy = join(parent, 'restored');
 /** A folder on which a gateway has run and exited. */
 function owned(root: string): string {
   const program = `
-    import { layoutOf } from '#node/platform/config/layout.ts';
+    import { dataLayout } from '#node/platform/config/layout.ts';
     import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
-    await claimDataFolder({ layout: layoutOf(${JSON.stringify(root)}) }, []);`;
+    await claimDataFolder({ layout: dataLayout(${JSON.stringify(root)}) }, []);`;
   const words = ['--input-type=module', '--eval', program];
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;
 }

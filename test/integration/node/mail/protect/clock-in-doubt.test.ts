@@ -31,7 +31,7 @@ const handle = createRequestHandler({
   models,
   nowMs,
   validator: createCertificateValidator(models, localValidation(nowMs, new Map()), nowMs),
-  clock: { doubt: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
+  clock: { uncertainty: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
 } as unknown as HandlerPorts);
 
 async function problemOf(shape: CertificateShape): Promise<SignerResult['problem']> {

@@ -65,8 +65,8 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', userF
   const models = {
     directory: new DirectoryProjection(),
     directories: { all: () => [directory] },
-    people: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
-    reach: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
+    users: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
+    keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
   const made: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), withinMs: 5000 };
   const fetch = {

@@ -55,7 +55,7 @@ describe('a forwarded message', () => {
     );
     const keys = (address: string, certificate: Buffer | null) => ({
       address,
-      isOurs: false,
+      isInternal: false,
       certificate,
       capabilities: null,
     });

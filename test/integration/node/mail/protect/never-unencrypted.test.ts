@@ -201,7 +201,7 @@ async function queuedOf(
       mac: async () => Buffer.alloc(32, 1),
     },
     queue: { write: async (copies: readonly QueueCopy[]) => void queued.push(...copies) },
-    left: new Set(),
+    progressEntries: new Set(),
   } as unknown as PipelinePorts;
   const header = {
     v: 1,

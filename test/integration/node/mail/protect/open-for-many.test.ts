@@ -51,7 +51,7 @@ async function openedFor(
   };
   const recipients = keysOfEach.map((own, n) => ({
     address: `person-${n}@example.org`,
-    isOurs: true,
+    isInternal: true,
     ...own,
   }));
   const { versions } = await decryptMessage(

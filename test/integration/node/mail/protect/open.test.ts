@@ -48,7 +48,7 @@ async function opened(entity: string): Promise<Version> {
   const session = { receivedAtMs: 0 };
   const rest = { header: { session }, facts: { zone: 'outside' }, from: bob };
   const mail = { octets, entity: parsed.mail, ...rest } as unknown as ClassifiedMail;
-  const recipient = { address: alice, isOurs: true, decryptCertificates: [], decryptOpenPgp: [] };
+  const recipient = { address: alice, isInternal: true, decryptCertificates: [], decryptOpenPgp: [] };
   const identity = { name: 'Bob', addresses: [bob], fingerprint: 'f', issuer: null, claimedAtMs: null };
   const ports = {
     settings: { layout: { scratch: folder } },

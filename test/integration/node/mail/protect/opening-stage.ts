@@ -101,7 +101,7 @@ export async function openingStage(
   const aliceKey = keys.openPgp.key.getFingerprint();
   const recipient = {
     address: alice,
-    isOurs: true,
+    isInternal: true,
     decryptCertificates: [
       { keyId: 'smime', certificate: keys.smime.certificate.der, chain: [], encryptionCertificate: null },
     ],
@@ -143,7 +143,7 @@ export async function openingStage(
       facts: { zone: 'outside' },
       from: from.ok ? from.address.text : null,
     } as unknown as ClassifiedMail;
-    const facts = { recipients: [recipient], knowledge: null } as unknown as FactsResponse;
+    const facts = { recipients: [recipient], validationRevision: null } as unknown as FactsResponse;
     const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);
     assert.ok(version);
     return readingOf(version, language);

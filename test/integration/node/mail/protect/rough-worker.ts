@@ -12,7 +12,7 @@ port.on('message', (messages: ToWorker[]) => messages.forEach(take));
 
 function take(message: ToWorker): void {
   if (!('job' in message)) {
-    const job = asked.get(message.answer);
+    const job = asked.get(message.response);
     if (job !== undefined) post({ done: job, report: message.error ?? message.value });
     return;
   }

@@ -66,7 +66,7 @@ describe('keys that a rule requests because of an incoming message', () => {
     const provision: ProvisionKeys = async (address) => void asked.push(address);
     const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;
     for (const recipientCheck of ['none', 'mail-server']) {
-      const users = { person: () => null, findDomain: domainOf(recipientCheck) };
+      const users = { findEnrolled: () => null, findDomain: domainOf(recipientCheck) };
       const ports = { models: { ...models, users } as never, provision, nowMs: () => endsMs };
       const address = `${recipientCheck}@example.org`;
       await resolveSigningKeys(ports, { address, method: 'smime', isExternalSender: true });

@@ -69,7 +69,7 @@ describe('failed sign-ins', () => {
     const settings = { ...settingsSchema.parse({}), data: folder }; // No session slot is available.
     const sessions = startSessions({
       context: { settings, layout: dataLayout(folder), log: createProcessLog('test') },
-      failed,
+      failedSignIns: failed,
       shared: () => ({}),
     } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net', item: '' };

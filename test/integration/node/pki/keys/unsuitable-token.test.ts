@@ -69,9 +69,9 @@ describe("a token that ignores a key's protection attributes", () => {
       node,
       ledger,
       log,
-      leads: async () => true,
+      isLeader: async () => true,
       token: new OwnToken({ node, ledger, hsm }),
-      clusterKey: { settle: async () => true },
+      clusterKey: { importIntoToken: async () => true },
     } as unknown as MasterKeyJobPorts);
     await job.poll();
     assert.match(job.problem, /lacks CKA_WRAP_WITH_TRUSTED/);

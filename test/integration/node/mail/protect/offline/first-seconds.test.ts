@@ -13,7 +13,7 @@ import { SENDER } from './both-sides.ts';
 let pair: CutPair;
 let serial = 0;
 
-const ports = () => ({ ...pair.standby, outbox: { holds: () => false } }) as never;
+const ports = () => ({ ...pair.standby, outbox: { has: () => false } }) as never;
 const firstMessage = () => ({
   spoolId: `standby.1.M${++serial}`,
   sender: SENDER,

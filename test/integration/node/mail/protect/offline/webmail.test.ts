@@ -54,13 +54,13 @@ const portsOf = (side: Side) =>
     hostname: 'gateway.example.org',
     settings: {},
     finish: async (copy: unknown) => copy,
-    leads: async () => side === 'voter',
+    isLeader: async () => side === 'voter',
     gateways: { mayHaveUnmergedChanges: async () => pair.isCut() },
     write: async () => {},
     journal: { write() {} },
     sentMessages: { byId: async () => null },
     outbox: {
-      holds: () => false,
+      has: () => false,
       record: (fact: Fact) => recordFact(pair[side].ledger, fact).then(() => 'recorded'),
     },
     fetch: {

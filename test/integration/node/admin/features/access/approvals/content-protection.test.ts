@@ -53,9 +53,9 @@ function twoQueues(): QueueService {
       act: async ({ id }: { id: string }) => void retried.push(id),
     }) as unknown as LocalQueue;
   const gateways = {
-    isAlone: false,
-    ask: async (query: (node: string) => unknown) => [
-      { node: 'two', name: 'gw-2', answer: await query('two') },
+    isStandalone: false,
+    queryAll: async (query: (node: string) => unknown) => [
+      { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
   return createClusterQueue(queueOf('here'), gateways, async (_, query) =>

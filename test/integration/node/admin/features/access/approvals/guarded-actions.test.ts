@@ -137,7 +137,7 @@ describe('with four-eyes approval', () => {
       { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
       stage.by('cli'),
     );
-    const cluster = { token: async () => assert.fail('the token is made') };
+    const cluster = { createToken: async () => assert.fail('the token is made') };
     const port = clusterService({ ...stage.parts, cluster, others: {} } as never);
     await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
     await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);

@@ -285,7 +285,7 @@ describe('former addresses', () => {
   /** Those whose mail goes to a delegate. */
   async function passedOn(...names: readonly string[]): Promise<string[]> {
     const question = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
-    const ruling = { isOurs: () => true } as unknown as PolicyScope;
+    const ruling = { isInternal: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
       names.map((name) => findAbsence(stage.parts.models, at(name), question, ruling, keys)),
