@@ -10,14 +10,14 @@ import { createRolesService } from '#node/admin/features/access/roles/roles-serv
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { startWebServer, type WebDeps, type WebServer } from '#node/admin/server/web-server.ts';
-import { dataLayout } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 export async function serveServices(
   parts: ServiceDeps,
   given: Partial<AdminServices>,
   signIn: SessionDeps,
-): Promise<WebServer> {
+): Promise<WebServer & { readonly layout: Layout }> {
   const data = await mkdtemp(join(parts.layout.root, 'web-'));
   const settings = settingsSchema.parse({ data, web: { port: 0 } });
   const services = {
@@ -29,9 +29,11 @@ export async function serveServices(
   } as AdminServices;
   const forOrganisation: WebDeps['forOrganisation'] = (name) =>
     scopedServices(services, parts, async () => [])(name);
-  return startWebServer({ settings, layout: dataLayout(data), log: parts.log }, {
+  const layout = dataLayout(data);
+  const server = await startWebServer({ settings, layout, log: parts.log }, {
     services,
     signIn,
     forOrganisation,
   } as WebDeps);
+  return { ...server, layout };
 }

@@ -42,7 +42,7 @@ function holderOf(t: TestContext, ownId = '') {
     standby: { recordContact: () => {} },
     takeover: {
       admitCopy: () => true,
-      refusalOf: (_: string, epoch: number) => (epoch < 1 ? { epoch: 1, owner: 'c' } : null),
+      findNewerClaim: (_: string, epoch: number) => (epoch < 1 ? { epoch: 1, owner: 'c' } : null),
     },
     self: () => 'b',
     getOwnerNotes: () => ({ getAdopter: () => null }),

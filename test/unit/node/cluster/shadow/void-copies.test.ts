@@ -230,7 +230,7 @@ describe('a kept original that the registry does not know', () => {
         const reconcile = new CopyReconciler({
           layout,
           registry: new MessageRegistry(nowNs),
-          kept: { end: (id: string) => removed.push(id) },
+          originals: { release: (id: string) => removed.push(id) },
           ownSpool: () => ({ dropAgain: async () => {} }),
           view: () => null,
           nowNs,

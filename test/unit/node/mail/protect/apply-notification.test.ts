@@ -26,7 +26,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
     hostname: 'gateway.example.org',
     nowMs: () => atMs,
     settings: {},
-    models: { people: users, pdf, notices, policy, erasures, webmail },
+    models: { users, pdf, notices, policy, erasures, webmail },
     ledger: memoryLedger(),
     journal: { write() {} },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },

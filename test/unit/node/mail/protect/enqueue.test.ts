@@ -34,7 +34,12 @@ function gateway() {
   writeFileSync(layout.spoolPublicKey, newBoxKey().publicKey);
   const settings = { layout, node: 'gateway-1', hostname: 'gw.example' };
   const callMain = async () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'x.example', 'en');
-  const ports = { settings, callMain, queue: writer, left: new Set<string>() } as unknown as PipelinePorts;
+  const ports = {
+    settings,
+    callMain,
+    queue: writer,
+    progressEntries: new Set<string>(),
+  } as unknown as PipelinePorts;
   return { folder, ports };
 }
 
@@ -70,12 +75,12 @@ function mail(ends: { leave?: string[]; hold?: [string, string][]; back?: string
     facts: { zone: 'inside', subject: '' },
     recipientFacts: new Map(),
     outgoing,
-    returned: (ends.back ?? []).map((name) => ({
+    bounced: (ends.back ?? []).map((name) => ({
       recipient: rcpt(name),
       failure: 'recipient-key-missing',
       text: '',
     })),
-    held: (ends.hold ?? []).map(([name, reason]) => ({ recipient: rcpt(name), reason, waitsFor: [] })),
+    quarantined: (ends.hold ?? []).map(([name, reason]) => ({ recipient: rcpt(name), reason, waitsFor: [] })),
     notices: [],
     plans: [],
   };

@@ -69,15 +69,15 @@ const models = {
   ownKeys: {
     get: (keyId: string) => KEYS.find(({ facts }) => facts.keyId === keyId),
     findByFingerprint: (fingerprint: string) => KEYS.find(({ facts }) => facts.keyId === fingerprint),
-    ofAddress: (address: string) => KEYS.filter(({ facts }) => facts.owner.address === address),
+    listByAddress: (address: string) => KEYS.filter(({ facts }) => facts.owner.address === address),
   },
-  certificates: { withAddress: () => [] },
-  reach: {
-    of: (domain: string) => ({ mark: domain === 'example.org' ? '-' : '+' }),
-    keysFor: (address: string) => (address === renamed ? [{ key: 'openpgp/predecessor' }] : []),
+  certificates: { listAllByAddress: () => [] },
+  keyAssignments: {
+    get: (domain: string) => ({ mark: domain === 'example.org' ? '-' : '+' }),
+    listAssignedKeys: (address: string) => (address === renamed ? [{ key: 'openpgp/predecessor' }] : []),
     listAddressVariants: (address: string) => [...new Set([address, address.replace(/[+-]\w+/, '')])],
   },
-  people: { findOrganisation: () => 'first', person: (address: string) => ENROLLED[address] ?? null },
+  users: { findOrganisation: () => 'first', findEnrolled: (address: string) => ENROLLED[address] ?? null },
   directory,
 } as unknown as ReadModels;
 

@@ -52,7 +52,10 @@ async function bypassReason(ruleSet: RuleSet, text: string, conversationMarks = 
   });
   const context = await classify(parsed.mail, requestFacts, () => assert.fail('no directory'));
   const queued: unknown[] = [];
-  const ports = { left: new Map(), queue: { write: async (copies: unknown[]) => queued.push(...copies) } };
+  const ports = {
+    progressEntries: new Map(),
+    queue: { write: async (copies: unknown[]) => queued.push(...copies) },
+  };
   const report = await passUnchanged(
     context.mail,
     context as unknown as Arguments[1],

@@ -28,7 +28,7 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
   }
   const ports = {
     settings: { layout: { scratch: tmpdir() } },
-    makePdf: async () => ({ pieces: pieces(), fallbackReason: null }),
+    makePdf: async () => ({ chunks: pieces(), fallbackReason: null }),
     callMain: async () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
   };
   const copy = { protection: { encrypt: 'pdf', sign: null }, headerEdits: [], keys: [] };

@@ -57,7 +57,7 @@ describe('the owners of mail domains', () => {
     const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
       const { ruleBook, newRuleBooks, owners } = resolvePolicyScope(models, question, null);
       sent.push(Object.keys(owners.domainOwners).length);
-      return { ruleBook, newRuleBooks, ...owners, recipients: [] };
+      return { ruleSetRef: ruleBook, newRuleSets: newRuleBooks, ...owners, recipients: [] };
     };
     const askFacts = createRuleSetCache(answer as CallMain);
     const mail = {

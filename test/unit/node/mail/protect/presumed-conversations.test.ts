@@ -8,7 +8,7 @@ const gatewayThatIsBehind = {
   conversations: { state: () => 'incomplete' },
   models: {
     policy: { allPublished: () => [{ book: ruleSetTemplate('where-possible') }] },
-    people: { findDomain: (address: string) => (address.endsWith('@clinic.co.uk') ? {} : null) },
+    users: { findDomain: (address: string) => (address.endsWith('@clinic.co.uk') ? {} : null) },
   },
 };
 

@@ -55,7 +55,7 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   const parts = {
     store,
     receiver: () => ({}),
-    failed: { succeeded: () => {} },
+    failedSignIns: { succeeded: () => {} },
     writeNote: (note: Note) => void notes.push(note),
   };
   const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);

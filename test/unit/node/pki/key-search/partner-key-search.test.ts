@@ -55,7 +55,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
     log: { warn: () => assert.fail('the history was not saved') },
     models: {
       keySearch: { search },
-      reach: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
+      keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
     } as never,
     fetch: { exchange, askDns } as unknown as FetchPort,
     keys: { openToken: async () => new Uint8Array() },

@@ -29,9 +29,9 @@ function known(name: string, trust: KnownCertificate['trust']): KnownCertificate
 
 const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
   ({
-    certificates: { ofAddress: () => certificates },
-    partnerKeys: { ofAddress: () => [] },
-    reach: { listAddressVariants: (address: string) => [address], keysFor: () => [] },
+    certificates: { listByAddress: () => certificates },
+    partnerKeys: { listByAddress: () => [] },
+    keyAssignments: { listAddressVariants: (address: string) => [address], listAssignedKeys: () => [] },
     partners: new PartnersProjection(),
     uploadedKeys: { uploads: () => [] },
   }) as unknown as ReadModels;

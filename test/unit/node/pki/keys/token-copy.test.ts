@@ -39,9 +39,9 @@ it('a gateway with such a copy reports which trust is missing while it lacks the
     node: 'copy',
     ledger,
     log: pino({ level: 'silent' }),
-    leads: async () => false,
+    isLeader: async () => false,
     token: new OwnToken({ node: 'copy', ledger, hsm }),
-    clusterKey: { settle: async () => hasKey },
+    clusterKey: { importIntoToken: async () => hasKey },
   } as unknown as MasterKeyJobPorts);
   await new OwnToken({ node: 'original', ledger, hsm }).publish();
   await job.poll();

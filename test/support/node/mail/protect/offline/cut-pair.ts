@@ -102,13 +102,13 @@ export async function cutPair() {
     const pdfKeys = createPdfKeysClient(layout);
     const ports = { keys, layout, node: 'standby', models: new ReadModels(), nowMs, log };
     const { ledger, feed, mergeJob } = await followLog({ ...ports, ledger: local });
-    const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
+    const certificateAuthority = createCertificateAuthority({ ledger, keys }, SETTINGS);
     return {
       ...ports,
       pdfKeys,
       ledger,
       feed,
-      authority,
+      certificateAuthority,
       journal,
       mergeJob,
       async stop() {
@@ -130,7 +130,12 @@ export async function cutPair() {
   const voterPdfKeys = createPdfKeysClient(real.parts.layout);
   const pair = {
     real,
-    voter: { ...real.parts, node: 'voter', pdfKeys: voterPdfKeys },
+    voter: {
+      ...real.parts,
+      node: 'voter',
+      certificateAuthority: real.parts.authority,
+      pdfKeys: voterPdfKeys,
+    },
     standby: await startStandby(),
     isCut: () => cut !== null,
     /** With `isFresh`, the outage has only just begun, and offline operation has not. */

@@ -28,7 +28,7 @@ const keys: ContactPorts['keys'] = {
 const ports = {
   keys,
   nowMs: () => 1000,
-  models: { people: { findDomain: () => ({}) } },
+  models: { users: { findDomain: () => ({}) } },
 } as unknown as ContactPorts;
 
 /** Rejects with the envelope if the message gets as far as the spool. */

@@ -6,7 +6,7 @@ import { availableMethods } from '#node/mail/protect/quarantine/release-watcher.
 
 const methods = (reason: string, sms?: string) =>
   availableMethods({ webmail: { hasServers: () => true } } as never, async () => ({
-    recipients: [{ webmail: { whyNot: '' }, sms }],
+    recipients: [{ webmail: { unavailableReason: '' }, sms }],
   }))('bob@partner.example', false, { sender: 'alice@example.org', heldAtMs: 0, reason });
 
 it('counts webmail only once the SMS that a message waits for is possible', async () => {
@@ -19,7 +19,9 @@ it('counts webmail only once the SMS that a message waits for is possible', asyn
 it('counts only S/MIME for a recipient with a strict profile', async () => {
   const withKeys = (keys: object) =>
     availableMethods({ webmail: { hasServers: () => true } } as never, async () => ({
-      recipients: [{ exactProfile: 'edi-energy', webmail: { whyNot: '' }, openPgpKey: {}, ...keys }],
+      recipients: [
+        { exactProfile: 'edi-energy', webmail: { unavailableReason: '' }, openPgpKey: {}, ...keys },
+      ],
     }))('bob@partner.example', false, { sender: 'alice@example.org', heldAtMs: 0, reason: '' });
   assert.deepEqual(await withKeys({}), []);
   assert.deepEqual(await withKeys({ certificate: {} }), ['smime']);
