@@ -117,7 +117,12 @@ export interface TransportRules {
 
 export function buildTransportRules(setup: ExchangeSetup): TransportRules {
   const { tokens, mx, choices } = setup;
-  const rule = (purpose: string, comment: string, settings: Settings, overrides = {}): ExchangeObject => ({
+  const rule = (
+    purpose: string,
+    comment: string,
+    settings: Settings,
+    overrides: Partial<ExchangeObject> = {},
+  ): ExchangeObject => ({
     ...createObject('TransportRule', objectName(setup, purpose), { Comments: comment, ...settings }),
     ...overrides,
   });
@@ -149,8 +154,8 @@ export function buildTransportRules(setup: ExchangeSetup): TransportRules {
     HeaderContainsWords: [tokens[direction]],
   });
   const testCondition: Settings = { SubjectContainsWords: [testKeyword(setup)] };
-  const initiallyDisabled = { waits: true };
-  const throughCloud = { wanted: mx === 'cloud' };
+  const initiallyDisabled = { startsDisabled: true };
+  const throughCloud = { isDesired: mx === 'cloud' };
   return {
     first: [
       rule('returned out', 'Sends mail that the gateway has signed or encrypted without further changes.', {
@@ -182,7 +187,7 @@ export function buildTransportRules(setup: ExchangeSetup): TransportRules {
           RemoveHeader: CLOUD_HEADERS.outgoing,
           StopRuleProcessing: true,
         },
-        { ...initiallyDisabled, wanted: choices.meetingsPass },
+        { ...initiallyDisabled, isDesired: choices.meetingsPass },
       ),
       rule('out', 'Routes outgoing mail to the gateway.', outgoing, initiallyDisabled),
     ],
