@@ -21,7 +21,7 @@ function createGateway() {
     logSettings: logSettingsService({ ledger, feed: { reached: async () => {} } } as never),
     webmail: { setPolicy: async (request: unknown) => void handled.push(request) },
     guard: {
-      covers: () => true,
+      isGuarded: () => true,
       protectsContent: () => false,
       withApproval({ act }: { act: string }, _by: unknown, run: () => Promise<unknown>) {
         approvals.push(act);
