@@ -49,7 +49,7 @@ export const commands: Commands = {
         { deleted },
         hasGateway && "The gateway's data has been deleted.",
         'This machine is now in webmail-only mode.',
-        configurationWarnings(standaloneWebmail(settings)),
+        webmailWarnings(standaloneWebmail(settings)),
         `Start it (${startCommand(layout.root)}), then get its pairing token: sealgate webmail token`,
       );
     },
@@ -86,7 +86,7 @@ function checkSettings(settings: Settings, layout: Layout): void {
     throw new SettingsError(`${PACKAGE_SETTINGS}: add this line: data: ${PACKAGE_DATA}`);
 }
 
-function configurationWarnings(webmail: NonNullable<Settings['webmail']>): Lines {
+function webmailWarnings(webmail: NonNullable<Settings['webmail']>): Lines {
   const { address, linkAddress, tlsCertificate, behindTls } = webmail;
   return [
     !tlsCertificate &&
