@@ -161,7 +161,7 @@ export function ReasonDialog({
       />
       {confirmationText !== undefined && (
         <TextInput
-          label={t('reason.word', { confirmationText })}
+          label={t('reason.word', { word: confirmationText })}
           {...form.field('confirmation')}
           autoComplete="off"
           required
