@@ -67,7 +67,7 @@ export function createTimeStampProvider(ports: ProviderPorts): TimeStampProvider
         backoffs.delete(name);
         return { token: result.token };
       }
-      log.warn({ url: server.url, reason: result.reason }, 'no time stamp');
+      log.warn({ url: server.url, why: result.reason }, 'no time stamp');
       const delayMs = Math.min((backoff?.delayMs ?? BACKOFF_MIN_MS / 2) * 2, BACKOFF_MAX_MS);
       backoffs.set(name, { untilMs: nowMs() + delayMs, delayMs, reason: result.reason });
       reasons.push(`${server.url}: ${result.reason}`);
