@@ -27,6 +27,8 @@ const server = createServer(async (request, response) => {
   const issues = schema instanceof z.ZodType ? schema.safeParse(input).error?.issues : undefined;
   const invalid = issues?.map(toInvalidField);
   const result = { data: { search: keySearchSchema.parse({ sources: [] }) } };
+  // Reading a large file blocks this process, so an idle connection could time out just as it is reused.
+  response.setHeader('connection', 'close');
   response.end(JSON.stringify(invalid ? { error: { data: { invalid } } } : { result }));
 });
 
