@@ -158,6 +158,8 @@ describe('the internal CA page', () => {
     await page.getByLabel('Server URL').fill('https://ca.example/.well-known/est/mail');
     await page.getByLabel('Username').fill(EST_USER.name);
     await page.getByRole('textbox', { name: 'Password' }).fill(EST_USER.password);
+    // EST cannot revoke, so the revocation in the next test stays outstanding.
+    await page.getByRole('switch', { name: 'Revoke at the CA' }).check();
     await page.getByLabel('Reason').fill('contract 12');
     await stage.accessible('connect a CA');
     await stage.shot('connect a CA');

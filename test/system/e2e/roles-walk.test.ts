@@ -11,6 +11,7 @@ import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { OFFERED } from '#test/support/e2e/page-checks.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 import { forbiddenCalls, menuRoutes, navigate, watchCalls } from './routes.ts';
+import { seedEveryPage } from './seed-every-page.ts';
 
 /** Pages that the role may read and reaches by a link, but that are not in its menu. */
 const BY_LINK: Readonly<Record<string, string>> = {
@@ -26,7 +27,8 @@ describe('the pages in each role', () => {
   let everyPage: string[];
 
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ withMail: true, settings: { tryOut: true } });
+    await seedEveryPage(stage.web); // Some calls are made only for a page that has data.
     ({ page } = stage);
     await watchCalls(page);
     await stage.web.addOperator('walker', ['administrator']);

@@ -19,7 +19,7 @@ import {
   policyState,
   saveDraft as saveDraftByCli,
 } from '#test/support/node/admin/server/seed.ts';
-import { arrival, sendFromAnna } from '#test/support/node/admin/server/seed-mail.ts';
+import { arrival, sendFromAnna, UNENCRYPTED } from '#test/support/node/admin/server/seed-mail.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the policy page', () => {
@@ -292,6 +292,11 @@ describe('the policy page', () => {
     assert.equal(await toggle('Salaries').isChecked(), false);
     await stage.check('rule table');
     await stage.readableInDark('rule table');
+    await web.admin.mutate('policy.saveDraft', {
+      organisation: 'first',
+      book: await savedDraft(),
+      version: 0,
+    });
     await page.goto(`${web.url}/rules?organisation=first`);
     assert.equal(await toggle('Salaries').isChecked(), true);
     await page.goto(`${web.url}/rules`);
@@ -353,6 +358,9 @@ describe('the policy page', () => {
 
   it('schedules the draft, cancels the schedule, and reverts to the previous rules', async () => {
     const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
+    const draft = await savedDraft();
+    await saveDraftByCli(web, { ...draft, rules: [UNENCRYPTED, ...draft.rules] });
+    await page.reload();
     await press('Schedule');
     await page.getByLabel('Publish at').fill(from);
     await stage.confirm('Schedule anyway');

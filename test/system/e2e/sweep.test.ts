@@ -43,7 +43,7 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/mail-flow/door': 'Blocked network',
   '/mail-flow/limits': 'Queue lifetime',
   '/mail-flow/listeners': 'Submission for devices',
-  '/mail-flow/routes': 'No smart host',
+  '/mail-flow/routes': '127.0.0.1',
   '/people': 'anna@example.org',
   '/people/$address': 'Anna Muster',
   '/external-users': 'petra@partner.example',
