@@ -181,6 +181,9 @@ describe('the approvals page', () => {
     const route = { domain: 'example.org', host: 'mx.example.net', tls: 'verified' };
     const entries = [{ name: 'send.routes', value: JSON.stringify([route]) }];
     await request('carl', 'settings.changeNetwork', { entries, reason: 'several' });
+    const login = { host: route.host, tls: route.tls, user: 'relay', password: 'for the smart host' };
+    await request('carl', 'settings.setRoutePassword', { ...login, reason: 'relay' });
+    assert.doesNotMatch(JSON.stringify(await requests('relay')), /for the smart host/);
     await page.reload();
     await page.getByLabel('Select all').check();
     await page.getByRole('button', { name: 'Approve selected' }).click();
@@ -189,6 +192,9 @@ describe('the approvals page', () => {
     const shown = (await values.allInnerTexts()).join(' ').replace(/\s+/g, ' ');
     assert.match(shown, /Before .*Host: 127\.0\.0\.1 .*After .*Host: mx\.example\.net/);
     assert.ok(shown.includes('<b>a</b>: $t(cancel)'), shown);
+    const dialogText = await page.getByRole('dialog').innerText();
+    assert.match(dialogText, /Password\s+\(hidden\)/);
+    assert.doesNotMatch(dialogText, /for the smart host/);
     await page.setViewportSize(PHONE);
     await stage.accessible('approving several changes');
     await stage.fitsWidth('approving several changes');
