@@ -134,7 +134,7 @@ it('needs the permission for what the import does, and a reason', async () => {
       areas: new Set(['certificates', 'trust']),
       procedures: new Set(['start', 'imports.start', ...allowed]),
     };
-    const services = { guard: { covers: () => false }, imports: { start: async () => 'started' } };
+    const services = { guard: { isGuarded: () => false }, imports: { start: async () => 'started' } };
     const context = { caller, log: stage.parts.log, services };
     return start.call(context, { id: randomUUID(), fileName: 'file', content, reason });
   };
