@@ -10,7 +10,7 @@
  * Big endian; `str` is a u32 length followed by UTF-8. A redacted record has the new content, with the hash and signature
  * of the original. Its checksum detects only accidents; the redaction event proves the content (redaction-check.ts).
  */
-import { hash as digestOf } from 'node:crypto';
+import { hash as computeHash } from 'node:crypto';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
 
 export const HASH_BYTES = 32;
@@ -50,7 +50,7 @@ export function encodeCanonical(event: UnsignedEvent): Buffer {
 }
 
 export function sha256Digest(canonical: Uint8Array): Buffer {
-  return digestOf('sha256', canonical, 'buffer');
+  return computeHash('sha256', canonical, 'buffer');
 }
 
 export function buildRecord(canonical: Buffer, hash: Uint8Array, signature: Uint8Array): Buffer {
@@ -92,7 +92,7 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   const end = record.length - TRAILER_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
   let offset = FIXED_BYTES;
-  const text = (expected?: string): string => {
+  const readText = (expected?: string): string => {
     const from = offset + 4;
     offset = from + record.readUInt32BE(offset);
     if (offset > end) throw new RangeError('event record: text beyond its end');
@@ -101,12 +101,12 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
       : record.toString('utf8', from, offset);
   };
   const previousEvent = hints?.previousEvent;
-  const id = text();
-  const stream = text();
-  const kind = text(previousEvent?.kind);
-  const actor = text(previousEvent?.actor);
-  const node = text(previousEvent?.node);
-  const reason = text(previousEvent?.reason);
+  const id = readText();
+  const stream = readText();
+  const kind = readText(previousEvent?.kind);
+  const actor = readText(previousEvent?.actor);
+  const node = readText(previousEvent?.node);
+  const reason = readText(previousEvent?.reason);
   const payloadOffset = offset + HASH_BYTES + 4;
   if (payloadOffset > end || record.readUInt32BE(payloadOffset - 4) !== end - payloadOffset) {
     throw new RangeError('event record: payload length');
@@ -161,7 +161,7 @@ function readSafeInteger(record: Buffer, offset: number): number {
 function hashMatches(record: Buffer, end: number): boolean {
   if (isRedactedRecord(record))
     return sha256Digest(record.subarray(REDACTED_BY_OFFSET)).equals(record.subarray(1, REDACTED_BY_OFFSET));
-  const hash = digestOf('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
+  const hash = computeHash('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
   for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
   return true;
 }

@@ -159,9 +159,9 @@ class Group {
     }
     const known = recordedPositions.find((position) => position !== undefined)!;
     const message = `an id of this batch was recorded in another one, at position ${known}`;
-    const refusal = new LogError('version-conflict', message, known);
+    const conflict = new LogError('version-conflict', message, known);
     const isFinal = known <= this.#head.position;
-    return { pending, appended: null, isFinal, settle: () => pending.reject(refusal) };
+    return { pending, appended: null, isFinal, settle: () => pending.reject(conflict) };
   }
 
   #findConflict(expect: ExpectedVersion): LogError | null {

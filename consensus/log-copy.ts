@@ -29,32 +29,27 @@ export interface LogChunk {
 export async function* copyLog(store: LevelStore): AsyncGenerator<LogChunk> {
   // Read the mutable data in full between two writes. A LevelDB snapshot held open for a slow reader would keep values
   // erased in the meantime in the files, even after its release.
-  const {
-    state,
-    lastRedaction,
-    meta,
-    sides: sideChunks,
-  } = await store.exclusive(async () => {
+  const { state, lastRedaction, meta, sideChunks } = await store.exclusive(async () => {
     if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
     const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
     const sideChunks: Buffer[] = [];
     for (const space of ['vault', 'checkpoints'] as const)
       for await (const entries of store.db.scan(sideRange(space), CHUNK_ENTRIES))
         sideChunks.push(encodeChunk(entries));
-    return { state: store.state, lastRedaction: store.lastRedaction, meta, sides: sideChunks };
+    return { state: store.state, lastRedaction: store.lastRedaction, meta, sideChunks };
   });
   const { position } = state;
-  const chunk = (entries: Entries): LogChunk => ({ position, octets: encodeChunk(entries) });
+  const toChunk = (entries: Entries): LogChunk => ({ position, octets: encodeChunk(entries) });
   for (let bytes = sideChunks.shift(); bytes; bytes = sideChunks.shift()) yield { position, octets: bytes };
   for await (const entries of store.db.scan({ gte: eventKey(1n), lte: eventKey(position) }, CHUNK_ENTRIES))
-    yield chunk(entries);
+    yield toChunk(entries);
   for (const range of INDEX_RANGES) {
     for await (const entries of store.db.scan(range, CHUNK_ENTRIES))
-      yield chunk(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
+      yield toChunk(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
   }
   if ((await store.exclusive(async () => store.lastRedaction)) !== lastRedaction)
     throw new LogError('version-conflict', 'an erasure changed the event log while it was being copied');
-  yield chunk([
+  yield toChunk([
     [META_KEY, meta],
     [HEAD_KEY, encodeState(state)],
   ]);

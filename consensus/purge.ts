@@ -76,7 +76,7 @@ export class Purge {
     if (this.#options.closed.aborted) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
-      this.run().catch(() => this.#schedule(RETRY_MS)); // `warning` has the cause.
+      this.run().catch(() => this.#schedule(RETRY_MS)); // `warning` reports the cause.
     }, delayMs).unref();
   }
 

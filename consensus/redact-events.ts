@@ -29,7 +29,7 @@ import {
 import { diffToPieces } from './redaction-pieces.ts';
 
 const EVENT_BYTES = 256 * 1024; // A redaction event is closed at this size, which is about 1,000 redactions.
-const REWRITTEN_BYTES = 4 * 1024 * 1024; // What one append rewrites, unless a renamed stream is larger.
+const REWRITTEN_BYTES = 4 * 1024 * 1024; // The limit per append, unless a renamed stream is larger.
 const ATTEMPTS_MAX = 100; // A busy log moves between the check and the append.
 
 export interface RedactPorts {
@@ -100,7 +100,7 @@ function computeEdits(
   return edits;
 }
 
-/** What this change adds to a redaction event. Those of a renamed stream must together fit into one batch. */
+/** The bytes that this change adds to a redaction event. All changes of a renamed stream must fit one batch. */
 export function redactionBytes(event: StoredEvent, content: RedactedContent): number {
   const redaction = {
     position: Number(event.position),
@@ -119,7 +119,7 @@ function differingFields(event: StoredEvent, content: RedactedContent): Redactab
   return REDACTABLE_FIELDS.filter((field) => !Buffer.from(event[field]).equals(Buffer.from(content[field])));
 }
 
-/** The old and new names. Events keep their versions, so a stream can only move whole, and to an unused name. */
+/** Returns the old and new names. Events keep their versions, so a stream moves only whole, to an unused name. */
 async function validateRenames(
   { log }: RedactPorts,
   planned: readonly PlannedRedaction[],

@@ -75,7 +75,7 @@ export function applyRedaction(
   };
 }
 
-/** What a redaction event records about the result. */
+/** The hash of the new content, as a redaction event records it. */
 export function contentHash(event: StoredEvent): string {
   return sha256Digest(encodeCanonical(event)).toString('hex');
 }

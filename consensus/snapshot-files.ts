@@ -17,12 +17,12 @@ const FOLDER = 'snapshots';
 const MAGIC = Buffer.from('SGSN');
 const FORMAT = 1;
 const HEADER_BYTES = 20 + HASH_BYTES;
-const NAME = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
+const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
 
 export function createSnapshotStore(logFolder: string, store: LevelStore): SnapshotStore {
   const folder = join(logFolder, FOLDER);
   const snapshotPath = (name: string): string => {
-    if (!NAME.test(name)) throw new TypeError(`snapshot name ${JSON.stringify(name)}`);
+    if (!NAME_PATTERN.test(name)) throw new TypeError(`snapshot name ${JSON.stringify(name)}`);
     return join(folder, name);
   };
   return {

@@ -62,16 +62,21 @@ async function main(argv: readonly string[]): Promise<void> {
   const [command = '--help', ...args] = argv;
   const target = hasHelpFlag(argv) ? null : parseProcessArgs(argv);
   if (target) {
-    await (await loadRunner()).runProcess(target.name, target.args, PROCESSES[target.name]);
+    const { runProcess } = await loadRunner();
+    await runProcess(target.name, target.args, PROCESSES[target.name]);
   } else if (command === 'rights' && args.length === 0) {
-    process.exitCode = await (await import('#node/host/systemd/prepare-units.ts')).prepareUnits();
+    const { prepareUnits } = await import('#node/host/systemd/prepare-units.ts');
+    process.exitCode = await prepareUnits();
   } else if (command === 'network' && args[0] === 'serve' && !hasHelpFlag(argv)) {
     // Runs as root, and therefore reads no settings.
-    await (await import('#node/host/network/serve-network.ts')).serveNetwork(args.slice(1));
+    const { serveNetwork } = await import('#node/host/network/serve-network.ts');
+    await serveNetwork(args.slice(1));
   } else if (command === 'cluster' && args[0] === 'serve-address' && !hasHelpFlag(argv)) {
-    await (await import('#node/host/address/serve-address.ts')).serveAddress(args.slice(1));
+    const { serveAddress } = await import('#node/host/address/serve-address.ts');
+    await serveAddress(args.slice(1));
   } else if (command === 'start' && !hasHelpFlag(argv)) {
-    await (await loadRunner()).runSupervisor(args);
+    const { runSupervisor } = await loadRunner();
+    await runSupervisor(args);
   } else {
     const { runCommandLine } = await import('#node/admin/cli/command-line.ts');
     process.exitCode = await runCommandLine([command, ...args]);

@@ -4,6 +4,7 @@ import { type ApiToken, apiTokenDecider } from '#domain/admin/api-tokens/api-tok
 import { evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
+/** `makerDisabled`: the operator who created the token has been disabled. */
 export type KnownApiToken = Exclude<ApiToken, { status: 'absent' }> & { readonly makerDisabled: boolean };
 
 export class ApiTokensProjection extends TableProjection<KnownApiToken> {

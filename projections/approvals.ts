@@ -12,9 +12,9 @@ import type {
   GuardedAction,
 } from '#domain/admin/approvals/approval-policy.ts';
 import {
-  ALWAYS_APPROVED_ACTIONS,
   APPROVAL_POLICY_STREAM,
   approvalPolicyDecider,
+  MANDATORY_APPROVAL_ACTIONS,
   requiredActions,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
@@ -113,7 +113,7 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   /** Lifting a requirement needs approval whenever any action does. */
   isRequiredFor(action: GuardedAction): boolean {
     if (action === 'end-consent') return this.demandedFor.length > 0;
-    return [...this.demandedFor, ...ALWAYS_APPROVED_ACTIONS].some((item) => item === action);
+    return [...this.demandedFor, ...MANDATORY_APPROVAL_ACTIONS].some((item) => item === action);
   }
 
   /** The requests that can still be approved or used. */

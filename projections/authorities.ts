@@ -70,8 +70,8 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   }
 }
 
-function toLinkedList(lines: readonly RevokedSerial[]): RevokedList {
-  return lines.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
+function toLinkedList(entries: readonly RevokedSerial[]): RevokedList {
+  return entries.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
 }
 
 // Warnings about our own CAs: a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a
@@ -79,7 +79,7 @@ function toLinkedList(lines: readonly RevokedSerial[]): RevokedList {
 
 const OFFLINE_CRL_WARNING_MS = 30 * DAY_MS; // Time to fetch the offline key.
 const CRL_WARNING_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
-const CA_WARNING_MS = 365 * DAY_MS; // By then, the certificates that it issues have been cut short for a year.
+const CA_WARNING_MS = 365 * DAY_MS; // By then, it has been issuing shortened certificates for a year.
 
 export interface CaWarning {
   readonly code: 'authority-list-ending' | 'authority-list-incomplete' | 'authority-ending';

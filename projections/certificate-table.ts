@@ -25,35 +25,35 @@ class PackedStrings {
 
   /** Returns the row's offset. */
   add(fingerprints: readonly string[], others: readonly string[]): number {
-    const first = fingerprints.join('');
-    const second = others.join('');
+    const fingerprintText = fingerprints.join('');
+    const otherText = others.join('');
     const isHex = fingerprints.every((item) => HEX.test(item));
-    const firstBytes = isHex ? first.length / 2 : Buffer.byteLength(first);
-    const secondBytes = Buffer.byteLength(second);
+    const fingerprintBytes = isHex ? fingerprintText.length / 2 : Buffer.byteLength(fingerprintText);
+    const otherBytes = Buffer.byteLength(otherText);
     const lengths = [...fingerprints, ...others].map((text) => text.length);
-    const numbers = [lengths.length, firstBytes * 2 + Number(isHex), secondBytes, ...lengths];
+    const numbers = [lengths.length, fingerprintBytes * 2 + Number(isHex), otherBytes, ...lengths];
     const offset = this.#used;
-    this.#used += numbers.length * NUMBER_BYTES + firstBytes + secondBytes;
+    this.#used += numbers.length * NUMBER_BYTES + fingerprintBytes + otherBytes;
     if (this.#used > this.#bytes.length) {
       const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
       grown.set(this.#bytes);
       this.#bytes = grown;
     }
-    let at = offset;
-    for (const number of numbers) at = this.#bytes.writeUIntLE(number, at, NUMBER_BYTES);
-    at += this.#bytes.write(first, at, isHex ? 'hex' : 'utf8');
-    this.#bytes.write(second, at);
+    let position = offset;
+    for (const number of numbers) position = this.#bytes.writeUIntLE(number, position, NUMBER_BYTES);
+    position += this.#bytes.write(fingerprintText, position, isHex ? 'hex' : 'utf8');
+    this.#bytes.write(otherText, position);
     return offset;
   }
 
   /** The row's fingerprints, followed by its other strings. */
   at(offset: number): string[] {
     const count = this.#number(offset, 0);
-    const first = this.#number(offset, 1);
+    const fingerprintHeader = this.#number(offset, 1);
     const from = offset + (3 + count) * NUMBER_BYTES;
-    const middle = from + (first >> 1);
+    const middle = from + (fingerprintHeader >> 1);
     const all =
-      this.#bytes.toString(first & 1 ? 'hex' : 'utf8', from, middle) +
+      this.#bytes.toString(fingerprintHeader & 1 ? 'hex' : 'utf8', from, middle) +
       this.#bytes.toString('utf8', middle, middle + this.#number(offset, 2));
     const texts: string[] = [];
     for (let index = 0, begin = 0; index < count; index++) {
@@ -75,8 +75,8 @@ class PackedStrings {
   }
 
   #number(offset: number, index: number): number {
-    const at = offset + index * NUMBER_BYTES;
-    return this.#bytes[at]! | (this.#bytes[at + 1]! << 8) | (this.#bytes[at + 2]! << 16);
+    const position = offset + index * NUMBER_BYTES;
+    return this.#bytes[position]! | (this.#bytes[position + 1]! << 8) | (this.#bytes[position + 2]! << 16);
   }
 }
 
@@ -100,7 +100,9 @@ const NO_SPARSE_FIELDS: SparseFields = { revocation: null, keyId: null, der: nul
 export interface SavedTable {
   readonly names: Uint8Array;
   readonly numbers: Float64Array;
+  /** The distinct combinations of shared fields. */
   readonly kinds: readonly SharedFields[];
+  /** The sparse fields, by row. */
   readonly rare: ReadonlyMap<number, SparseFields>;
 }
 
@@ -209,8 +211,8 @@ export class CertificateTable {
     this.#size = numbers.length / NUMBERS_PER_ROW;
     this.#sharedFields = [...kinds];
     this.#sharedFieldIndexes.clear();
-    for (const [number, shared] of kinds.entries())
-      this.#sharedFieldIndexes.set(JSON.stringify(shared), number);
+    for (const [index, shared] of kinds.entries())
+      this.#sharedFieldIndexes.set(JSON.stringify(shared), index);
     this.#sparseFields = new Map(rare);
   }
 

@@ -127,7 +127,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#erased = new Set(erased);
   }
 
-  /** An erased person's certificate is returned only if it is revoked or distrusted, and has no contents. */
+  /** An erased user's certificate is returned only if it is revoked or distrusted, and has no contents. */
   get(sha256: string): KnownCertificate | null {
     const row = this.#findRow(sha256);
     const certificate = row === null ? null : this.#table.at(row);
@@ -142,7 +142,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return certificate && !isBlankCertificate(certificate.facts) ? certificate : null;
   }
 
-  /** The revoked and distrusted certificates of erased people that had this public key. */
+  /** The revoked and distrusted certificates of erased users that had this public key. */
   listErasedByKey(publicKeySha256: string): KnownCertificate[] {
     return this.#byKey
       .candidates(publicKeySha256)
@@ -200,7 +200,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#table.size;
   }
 
-  /** Addresses a public key is recorded for. */
+  /** The addresses for which a public key is recorded. */
   listAddressesByKey(publicKeySha256: string): string[] {
     return [...new Set(this.listByKey(publicKeySha256).flatMap(({ facts }) => facts.addresses))];
   }

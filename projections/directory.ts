@@ -63,9 +63,9 @@ class KeysByName {
 }
 
 /** Id → the addresses whose last and only holder was that account. */
-function indexAddressesById(all: readonly ReadonlyMap<string, Holder>[]): KeysByName {
+function indexAddressesById(holderMaps: readonly ReadonlyMap<string, Holder>[]): KeysByName {
   const found = new KeysByName();
-  for (const holders of all) {
+  for (const holders of holderMaps) {
     for (const [address, { ids }] of holders) {
       const [id, second] = ids;
       if (id !== undefined && second === undefined) found.add(id, address);
@@ -167,7 +167,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     return findGroupPaths(this.#lookUp(addresses).groups, this.#getParentGroups);
   }
 
-  /** The lists that have data about this user, each with that data. */
+  /** The lists that have data about this user, each with that data as `person`. */
   findListsContaining(
     addresses: readonly string[],
   ): { readonly list: ImportedList; readonly person: UserFacts }[] {
@@ -192,8 +192,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const groups = this.#groupNames();
     const named = addresses
       .map(entryKey)
-      .flatMap((key) => [key, ...also.get(key), ...this.#renamedFrom(key)]);
-    const keys = [...new Set([...named, ...named.flatMap((key) => this.#formerNames(key))])];
+      .flatMap((key) => [key, ...also.get(key), ...this.#findRenamedEntries(key)]);
+    const keys = [...new Set([...named, ...named.flatMap((key) => this.#findFormerNames(key))])];
     const entries = keys.flatMap((key) => this.#findEntries(key, lists));
     // A group with its own address can be a recipient, like a user.
     const ownGroups = keys.flatMap((key) => groups.get(key) ?? []);
@@ -204,7 +204,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
    * The entry of this address's former holder, until a directory reassigns it. Files are ignored, since they may be out
    * of date.
    */
-  #renamedFrom(address: string): readonly string[] {
+  #findRenamedEntries(address: string): readonly string[] {
     const ids = this.#findHolders(address).flatMap((holder) => holder.ids);
     if (ids.length === 0 || this.#isAssigned(address, ({ directory }) => directory !== null)) return [];
     return ids.flatMap((id) => this.findUsersByName(id));
@@ -229,7 +229,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   }
 
   /** This user's other addresses that appear in group lists, each of which was the primary one when its list was imported. */
-  #formerNames(key: string): string[] {
+  #findFormerNames(key: string): string[] {
     const others = this.#findEntries(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
     return others.filter(
       (item) =>

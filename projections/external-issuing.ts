@@ -39,7 +39,7 @@ export interface OrderedCertificate {
   readonly notAfter: Instant;
   /** The issuer's setting, which outlasts the connection. */
   readonly autoRevoke: boolean;
-  /** `account` is set while the directory can still restore the user. */
+  /** Set once the user has left. `account` is set while the directory can still restore the user. */
   readonly left: { readonly at: Instant; readonly account: string | null } | null;
 }
 
@@ -55,6 +55,7 @@ interface SavedIssuing {
   readonly issuers: ExternalIssuers;
   readonly requests: ReadonlyMap<string, ExternalRequest>;
   readonly counts: ReadonlyMap<string, OrderCounts>;
+  /** The certificates by holder address. */
   readonly held: ReadonlyMap<string, readonly OrderedCertificate[]>;
   readonly revocations: ReadonlyMap<string, ExternalRevocation>;
 }
@@ -135,7 +136,8 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
       this.#counts.set(issuerId(issuer), { ...counts, ...fields });
     if (change.type === 'ExternallyRequested') {
       // A gateway whose clock is behind must not start the count again.
-      const month = [counts.month, toMonth(change.at)].sort()[1]!;
+      const eventMonth = toMonth(change.at);
+      const month = eventMonth > counts.month ? eventMonth : counts.month;
       update({ month, orders: month === counts.month ? counts.orders + 1 : 1 });
     } else if (change.type === 'ExternalRequestAnswered') update({ unusable: 0 });
     else if (change.type === 'ExternalRequestRefused' && before.status === 'waiting') {

@@ -20,6 +20,7 @@ export interface GatewayState extends Readonly<Record<StateSection, readonly Sta
     readonly atMs: number;
     readonly by: string;
     readonly reason: string;
+    /** The rule set itself. */
     readonly book: RuleSet;
   } | null;
 }

@@ -25,7 +25,8 @@ export class IdIndex {
   /** In the order they were added. */
   get(key: string): readonly string[] {
     const ids = this.#ids.get(key);
-    return ids === undefined ? [] : typeof ids === 'string' ? [ids] : ids;
+    if (ids === undefined) return [];
+    return typeof ids === 'string' ? [ids] : ids;
   }
 
   clear(): void {

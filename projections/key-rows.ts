@@ -38,6 +38,7 @@ export const KEY_ROWS = {
       trust: status,
       keyMark: shortDigest(facts.publicKey),
     })),
+  /** The keys assigned to addresses and domains. */
   reach: (models) =>
     [...models.keyAssignments.all()].map(({ target, keys, mark, firstUse = null }) => ({
       id: target,
@@ -126,6 +127,7 @@ export const KEY_ROWS = {
         };
       },
     ),
+  /** Here and in `externalRequests`, `why` is the reason for the current state. */
   externalRevocations: (models) =>
     [...models.externalIssuing.revocations].map(([sha256, revocation]) => ({
       id: `smime/${sha256}`,
@@ -148,14 +150,14 @@ const formatCapability = ({ oid, parameters }: Capability): string =>
   parameters === null ? oid : `${oid}:${parameters}`;
 
 function rootRows(store: PublicRoots) {
+  const getTrust = (publicKeySha256: string, needsApproval: boolean | undefined): string => {
+    if (store.distrustedKeys.includes(publicKeySha256)) return 'distrusted';
+    return needsApproval ? 'pending' : 'trusted';
+  };
   return store.roots.map(({ sha256, subject, publicKeySha256, needsApproval, distrustAfter }) => ({
     id: sha256,
     subject,
-    trust: store.distrustedKeys.includes(publicKeySha256)
-      ? 'distrusted'
-      : needsApproval
-        ? 'pending'
-        : 'trusted',
+    trust: getTrust(publicKeySha256, needsApproval),
     distrustAfterMs: distrustAfter,
   }));
 }

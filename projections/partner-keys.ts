@@ -85,7 +85,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
       this.#put({ ...key, facts: new StoredPartnerKey(facts, this.#texts, facts.place) });
   }
 
-  /** An erased person's key is returned only if it is revoked or distrusted, and has no contents. */
+  /** An erased user's key is returned only if it is revoked or distrusted, and has no contents. */
   get(fingerprint: string): KnownPartnerKey | null {
     const key = this.#keys.get(fingerprint);
     return key?.status === 'revoked' || key?.status === 'distrusted'

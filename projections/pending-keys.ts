@@ -65,7 +65,7 @@ export function listUndecidedKeys(
   return undecided;
 }
 
-/** Without a trusted CA, it is not used even after the earlier key has expired. */
+/** Without a trusted CA, a changed key is not used even after the earlier key has expired. */
 const isChangedKey = ({ origin, trust }: KnownCertificate): boolean =>
   origin === 'changed-key' && trust === 'by-path';
 
@@ -80,9 +80,9 @@ const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
  * The certificates that could be the first to precede any other: not those after an older one with the same key, or
  * after older ones with two different keys.
  */
-function earliestCandidates(all: readonly KnownCertificate[]): KnownCertificate[] {
+function earliestCandidates(certificates: readonly KnownCertificate[]): KnownCertificate[] {
   const candidates: KnownCertificate[] = [];
-  for (const item of all) {
+  for (const item of certificates) {
     const older = candidates.filter(({ trustSince }) => trustSince <= item.trustSince);
     if (!older.some((other) => isSameKey(other, item) || !isSameKey(other, older[0]!))) candidates.push(item);
   }

@@ -10,6 +10,7 @@ import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 export interface PublishedRuleSet {
+  /** The rule set itself. */
   readonly book: RuleSet;
   /** The log position of its publication, which identifies the policy behind a decision. */
   readonly position: bigint;
@@ -19,6 +20,7 @@ export interface PublishedRuleSet {
 }
 
 interface RuleSetDraft {
+  /** The rule set itself. */
   readonly book: RuleSet;
   readonly savedAtMs: number;
   readonly by: string;

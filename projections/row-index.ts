@@ -43,8 +43,8 @@ export class RowIndex {
   findLast(key: string, matches: (row: number) => boolean): number | null {
     const hash = fnv1aHash(key);
     const entries = this.#entries;
-    let entry = this.#newest[hash & (this.#newest.length - 1)]!;
-    for (; entry !== NONE; entry = entries[entry + OFFSETS.before]!)
+    const newest = this.#newest[hash & (this.#newest.length - 1)]!;
+    for (let entry = newest; entry !== NONE; entry = entries[entry + OFFSETS.before]!)
       if (entries[entry + OFFSETS.hash] === hash && matches(entries[entry + OFFSETS.row]!))
         return entries[entry + OFFSETS.row]!;
     return null;

@@ -42,7 +42,7 @@ function ruleRows(models: ReadModels): StateRow[] {
 function ruleSetRows(models: ReadModels): StateRow[] {
   return listRuleSets(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
-    const { rules: _, version: __, ...rest } = published?.book ?? {};
+    const { rules: _rules, version: _version, ...rest } = published?.book ?? {};
     return {
       ...rest,
       id: owner ?? '*',
@@ -141,6 +141,7 @@ export const SECTION_ROWS = {
     [...models.users.domains()].map(({ domain, settings, ...rest }) => {
       return { id: domain, ...settings, ...rest };
     }),
+  /** Enrolled users. */
   people: (models) =>
     [...models.users.people()].map(({ address, name, language, smime, openPgp, link, sinceMs }) => ({
       id: address,
@@ -181,6 +182,7 @@ export const SECTION_ROWS = {
     [...models.clientCertificates.all()].flatMap(([directory, holders]) =>
       [...holders].map(([address, certificates]) => ({ id: `${directory}/${address}`, certificates })),
     ),
+  /** Delegations for absent users. */
   deputies: (models) =>
     [...models.delegations.all()].map(({ address, from, until, ...rest }) => ({
       id: address,
@@ -202,6 +204,7 @@ export const SECTION_ROWS = {
       ...authFactorFields(models.signIn.getCredentials(operator.operatorId)),
       createdAtMs: operator.createdAtMs,
     })),
+  /** The actions that require four-eyes approval. */
   consent: (models) => models.approvals.policy.map((act) => ({ id: act })),
   ...PDF_AND_WEBMAIL_ROWS,
   noticeTexts: (models) =>
@@ -256,6 +259,7 @@ export const SECTION_ROWS = {
       untilMs: until,
       state: status,
     })),
+  /** Alert channels. `least` is the lowest severity that a channel receives. */
   alarmChannels: (models) =>
     models.alertChannels.all().map(({ name, kind, target, least, sealed }) => ({
       id: name,
@@ -278,6 +282,7 @@ export const SECTION_ROWS = {
     ];
   },
   rules: ruleRows,
+  /** Rule sets. */
   ruleBooks: ruleSetRows,
   approvals: (models) =>
     [...models.approvals.all()].map(({ status, facts: { approvalId, act, about, by } }) => ({
@@ -346,17 +351,21 @@ const backupAndClusterRows = ({ backups, gateways }: ReadModels): StateRow[] => 
     outcome: last?.end?.outcome ?? 'running',
     lastTested: backups.lastTested(gateway)?.name ?? null,
   })),
-  ...[gateways.cluster].flatMap((cluster) => {
-    if (cluster.status === 'single') return [];
-    const { generation, external, departure, renewal } = cluster;
-    return {
+  ...clusterRows(gateways),
+];
+
+function clusterRows({ cluster, divergences, removedKeyIsKnown }: ReadModels['gateways']): StateRow[] {
+  if (cluster.status === 'single') return [];
+  const { generation, external, departure, renewal } = cluster;
+  return [
+    {
       id: 'cluster',
       generation,
       external,
       departure,
       renewal: renewal && { step: renewal.step, taken: renewal.taken },
-      divergences: gateways.divergences.length,
-      removedKeyIsKnown: gateways.removedKeyIsKnown,
-    };
-  }),
-];
+      divergences: divergences.length,
+      removedKeyIsKnown,
+    },
+  ];
+}

@@ -1,4 +1,4 @@
-/** Settings that have no read model because their users read the stream directly. They are folded here to show past states. */
+/** Settings that have no read model because their consumers read the stream directly. They are folded here to show past states. */
 
 import { STAMPS_STREAM, stampIntervalSetting, stampsDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, targetLocation } from '#domain/admin/backup/backup-plan.ts';
@@ -65,7 +65,7 @@ const sharedFields = (server: string, { certificate, order }: SharedServer): Fie
   },
 });
 
-function declared(decider: DeclaredSetting<unknown>): Setting {
+function fromDeclaredSetting(decider: DeclaredSetting<unknown>): Setting {
   const { stream, field, zero, admin } = decider;
   return setting(stream, decider, (value) =>
     admin.audit === 'row-if-changed' && isSameJson(value, zero) ? null : toFields(field, value),
@@ -96,7 +96,7 @@ const ORDERED_SETTINGS: readonly Setting[] = [
       ? null
       : { servers: used.map(([server, shared]) => sharedFields(server, shared)) };
   }),
-  declared(ownerNoticesSetting),
+  fromDeclaredSetting(ownerNoticesSetting),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
@@ -110,13 +110,13 @@ const ORDERED_SETTINGS: readonly Setting[] = [
       trusts: trusts.map(shortDigest),
     })),
   })),
-  declared(keyStorageSetting),
+  fromDeclaredSetting(keyStorageSetting),
   setting(QUARANTINE_DIGEST_STREAM, quarantineDigestDecider, ({ settings }) => settings && { ...settings }),
-  declared(previewSetting),
+  fromDeclaredSetting(previewSetting),
   setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
   setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
   setting(ROLE_SPLIT_STREAM, roleSplitDecider, (isConfirmed) => (isConfirmed ? { isConfirmed } : null)),
-  declared(stampIntervalSetting),
+  fromDeclaredSetting(stampIntervalSetting),
   setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
     stampedUntil: last?.position ?? null,
     failure: failure?.why ?? null,
@@ -149,7 +149,10 @@ const ORDERED_SETTINGS: readonly Setting[] = [
 const needsRow = ({ stream, admin }: DeclaredSetting<unknown>): boolean =>
   admin.audit !== 'own-section' && !ORDERED_SETTINGS.some((listed) => listed.stream === stream);
 
-const SETTINGS: readonly Setting[] = [...ORDERED_SETTINGS, ...LOG_SETTINGS.filter(needsRow).map(declared)];
+const SETTINGS: readonly Setting[] = [
+  ...ORDERED_SETTINGS,
+  ...LOG_SETTINGS.filter(needsRow).map(fromDeclaredSetting),
+];
 
 const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');
 

@@ -71,9 +71,9 @@ export class SignInProjection extends StateProjection<SignInState> {
       if (event.kind === 'OperatorBound') state.linkedAt.set(operator, event.atMs);
     }
     if (streamId(event, 'provider-grant') !== null) {
-      const response = decodeEvent<GrantEvent>(grantDecider, event);
-      const account = grantDecider.evolve(this.getProviderAccount(response.operator), response);
-      state.providerAccounts.set(response.operator, account);
+      const change = decodeEvent<GrantEvent>(grantDecider, event);
+      const account = grantDecider.evolve(this.getProviderAccount(change.operator), change);
+      state.providerAccounts.set(change.operator, account);
     }
     const id = streamId(event, 'operator-session');
     if (id !== null) this.#applyToSession(id, decodeEvent<SessionEvent>(sessionDecider, event));

@@ -12,7 +12,7 @@ import type { ReadModels } from './read-models.ts';
 type Models = Pick<ReadModels, 'uploadedKeys' | 'organisations' | 'users'>;
 
 /** `unattributed`: an earlier release did not record the account, and it may have been this organisation's. */
-function uploadTrust(
+function classifyUploadTrust(
   { uploadedKeys, organisations, users }: Models,
   stream: string,
   organisation: string | null,
@@ -28,7 +28,7 @@ function uploadTrust(
 }
 
 export const isForeignUpload = (models: Models, stream: string, organisation: string | null): boolean =>
-  uploadTrust(models, stream, organisation) !== 'applies';
+  classifyUploadTrust(models, stream, organisation) !== 'applies';
 
 /** Such a key is not used, but its owner must not get unencrypted mail instead. */
 export function checkUnattributedUpload(
@@ -44,7 +44,7 @@ export function checkUnattributedUpload(
       .map(({ fingerprint }) => partnerKeyStream(fingerprint)),
   };
   const methods = (['smime', 'openpgp'] as const).filter((method) =>
-    streams[method].some((stream) => uploadTrust(models, stream, organisation) === 'unattributed'),
+    streams[method].some((stream) => classifyUploadTrust(models, stream, organisation) === 'unattributed'),
   );
   if (methods.length === 0) return undefined;
   return {

@@ -39,6 +39,7 @@ export interface OurDomain {
 }
 
 interface SavedUsers {
+  /** The users, by lower-case address. */
   readonly people: ReadonlyMap<string, UserRow>;
   readonly domains: ReadonlyMap<string, { state: MailDomain; sinceMs: number }>;
   readonly seatLimit: number | null;
@@ -141,6 +142,7 @@ export class UsersProjection implements Projection<SavedUsers> {
     return { taken, limit: this.#seatLimit };
   }
 
+  /** The enrolled users. */
   *people(): Iterable<EnrolledUser> {
     for (const row of this.#users.values()) {
       const user = toEnrolledUser(row);

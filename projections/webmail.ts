@@ -14,7 +14,7 @@ import { type Projection, type RecordedEvent, refill, streamId } from './recorde
 export interface NamedWebmailServer extends WebmailServerDetails {
   readonly name: string;
   readonly since: number;
-  /** A gateway has registered it. An operator's server may have the same kind of name. */
+  /** Whether a gateway registered it. The name alone does not show this. */
   readonly isBuiltIn: boolean;
 }
 
@@ -86,7 +86,7 @@ export class WebmailProjection implements Projection<SavedWebmail> {
     this.version += 1;
   }
 
-  /** Every account that the address has ever had a stream for, the usual one first. */
+  /** All past and present accounts of the address, starting with the one without a suffix. */
   listAccounts(address: string): WebmailAccount[] {
     const key = addressKey(address);
     return [key, ...(this.#suffixed.get(key) ?? [])].flatMap((id) => this.#accounts.get(id) ?? []);

@@ -13,14 +13,11 @@ const isInManual = (path: string): boolean =>
   /^docs\/|^[A-Z]+(\.md)?$/.test(path) && existsSync(join(ROOT, path)) && statSync(join(ROOT, path)).isFile();
 
 /** Examples are stored as text, so that the admin UI's origin serves no scripts but its own. */
-function servedPath(path: string): string {
+function toServedPath(path: string): string {
   if (path === 'docs/index.md') return 'manual/contents.html';
   const served = `manual/${path.replace(/^docs\//, '')}`;
-  return served.endsWith('.png')
-    ? served
-    : served.endsWith('.md')
-      ? `${served.slice(0, -3)}.html`
-      : `${served}.txt`;
+  if (served.endsWith('.png')) return served;
+  return served.endsWith('.md') ? `${served.slice(0, -3)}.html` : `${served}.txt`;
 }
 
 /** Builds a heading's anchor the way GitHub does, so that the same links work in both places. */
@@ -40,7 +37,7 @@ function renderPage(path: string, linked: Set<string>): string {
     const target = posix.join(posix.dirname(path), file);
     if (!isInManual(target)) return null;
     linked.add(target);
-    return escapeHtml(`/${servedPath(target)}${anchor ? `#${anchor}` : ''}`);
+    return escapeHtml(`/${toServedPath(target)}${anchor ? `#${anchor}` : ''}`);
   };
   const markdown = new Marked({
     renderer: {
@@ -101,7 +98,7 @@ export function manualFiles(): Map<string, string | Buffer> {
   const paths = new Set(globSync('docs/**/*.md', { cwd: ROOT }).sort());
   for (const path of paths)
     files.set(
-      servedPath(path),
+      toServedPath(path),
       path.endsWith('.md') ? renderPage(path, paths) : readFileSync(join(ROOT, path)),
     );
   return files.set('manual/manual.css', readFileSync(join(import.meta.dirname, 'manual.css')));

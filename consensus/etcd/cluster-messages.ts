@@ -102,19 +102,19 @@ function readStatus(bytes: Uint8Array): MemberStatus {
     else if (reader.number === 8) errors.push(reader.text());
     else if ([3, 4, 5, 6, 7, 9, 10].includes(reader.number)) numbers.set(reader.number, reader.unsigned());
   }
-  const number = (field: number): bigint => numbers.get(field) ?? 0n;
+  const getNumber = (field: number): bigint => numbers.get(field) ?? 0n;
   const { memberId, revision } = readHeaderOnly(bytes);
   return {
     memberId,
     revision,
     version,
-    dbBytes: Number(number(3)),
-    leader: number(4),
-    raftIndex: number(5),
-    raftTerm: number(6),
-    raftAppliedIndex: number(7),
-    dbInUseBytes: Number(number(9)),
-    learner: number(10) === 1n,
+    dbBytes: Number(getNumber(3)),
+    leader: getNumber(4),
+    raftIndex: getNumber(5),
+    raftTerm: getNumber(6),
+    raftAppliedIndex: getNumber(7),
+    dbInUseBytes: Number(getNumber(9)),
+    learner: getNumber(10) === 1n,
     errors,
   };
 }

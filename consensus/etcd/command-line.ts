@@ -52,12 +52,12 @@ const ELECTION_HEARTBEATS = 10;
 export const SNAPSHOT_COUNT = 10_000; // The default of 3.6. The earlier 100,000 keeps several hundred MB in memory.
 const COMPACTION_RETENTION = '10m'; // A watch that falls further behind must restart.
 const CORRUPT_CHECK_INTERVAL = '6h';
-const NAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
+const MEMBER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
 
 export function buildCommandLine(version: EtcdVersion, options: MemberStartOptions): string[] {
   const { self, members, files } = options;
   for (const { name } of [self, ...members])
-    if (!NAME.test(name)) throw new RangeError(`invalid member name: ${JSON.stringify(name)}`);
+    if (!MEMBER_NAME_PATTERN.test(name)) throw new RangeError(`invalid member name: ${JSON.stringify(name)}`);
   return [
     ...option('name', self.name),
     ...option('data-dir', options.dataFolder),

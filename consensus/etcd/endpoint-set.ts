@@ -10,11 +10,11 @@ import { type ClientCredentials, Endpoint } from './endpoint.ts';
 import type { Method } from './method.ts';
 
 /** Pause after all members have failed. An election takes about a second. */
-const NEXT_ROUND_MS = 100;
+const RETRY_PAUSE_MS = 100;
 /** Timeout for one member before the next is tried. Well above the fsync time of a slow disk. */
-const ATTEMPT_MS = 1_500;
+const ATTEMPT_TIMEOUT_MS = 1_500;
 /** An attempt with less time left than this could only end as `unclear`. */
-const LAST_ATTEMPT_MS = 50;
+const ATTEMPT_MS_MIN = 50;
 
 export interface SetCallOptions {
   readonly timeoutMs: number;
@@ -59,10 +59,13 @@ export class EndpointSet {
       for (const endpoint of this.#inOrder()) {
         const remainingMs = endMs - performance.now();
         const isCancelled = this.#closed || signal?.aborted === true;
-        if (remainingMs <= (lastError ? LAST_ATTEMPT_MS : 0) || isCancelled)
+        if (remainingMs <= (lastError ? ATTEMPT_MS_MIN : 0) || isCancelled)
           throw finalError(lastError, mayBeApplied);
         try {
-          return await send(endpoint, kind === 'change' ? remainingMs : Math.min(remainingMs, ATTEMPT_MS));
+          return await send(
+            endpoint,
+            kind === 'change' ? remainingMs : Math.min(remainingMs, ATTEMPT_TIMEOUT_MS),
+          );
         } catch (error) {
           if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
           if (!signal?.aborted) endpoint.markFailing();
@@ -72,7 +75,7 @@ export class EndpointSet {
         }
       }
       const remainingMs = endMs - performance.now();
-      if (remainingMs > 0) await sleep(Math.min(NEXT_ROUND_MS, remainingMs));
+      if (remainingMs > 0) await sleep(Math.min(RETRY_PAUSE_MS, remainingMs));
     }
   }
 
@@ -107,7 +110,8 @@ const OPERATOR_MESSAGES: readonly (readonly [RegExp, string])[] = [
 function withAddress(address: string, message: string): string {
   const text = message.startsWith(`${address}: `) ? message.slice(address.length + 2) : message;
   const [pattern, replacement] = OPERATOR_MESSAGES.find(([known]) => known.test(text)) ?? [];
-  return `${address}: ${pattern && replacement === '' ? text.replace(pattern, '') : (replacement ?? text)}`;
+  const description = pattern && replacement === '' ? text.replace(pattern, '') : (replacement ?? text);
+  return `${address}: ${description}`;
 }
 
 const isTransient = (error: QuorumError): boolean => error.code === 'unavailable' || error.code === 'unclear';

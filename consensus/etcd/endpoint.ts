@@ -21,9 +21,9 @@ import { STATUS } from './cluster-messages.ts';
 import type { Method } from './method.ts';
 
 /** An intercontinental TCP and TLS handshake takes 4 round trips of 300 ms. */
-const CONNECT_MS = 2_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 const PROBE_INTERVAL_MS = 500;
-const PROBE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 const RECEIVED_BYTES_MAX = 64 * 1024 * 1024; // The reader splits larger catch-up ranges, such as 100 events of 1 MiB.
 
 const CHANNEL_OPTIONS = {
@@ -99,7 +99,7 @@ export class Endpoint {
     const { signal } = options;
     const endMs = performance.now() + options.timeoutMs;
     const payload = method.encode(request);
-    await this.#ready(Math.min(CONNECT_MS, options.timeoutMs));
+    await this.#waitUntilReady(Math.min(CONNECT_TIMEOUT_MS, options.timeoutMs));
     if (signal?.aborted) throw new QuorumError('unavailable', 'aborted before it was sent');
     return new Promise<R>((resolve, reject) => {
       const call = this.#client.makeUnaryRequest<Buffer, R>(
@@ -107,7 +107,7 @@ export class Endpoint {
         (bytes) => bytes,
         (bytes) => method.decode(bytes),
         payload,
-        metadata(options.leaderless ?? false),
+        createMetadata(options.leaderless ?? false),
         { deadline: Date.now() + Math.max(1, endMs - performance.now()) },
         (error, response) => {
           signal?.removeEventListener('abort', abort);
@@ -136,14 +136,14 @@ export class Endpoint {
 
   /** The stream fails after `timeoutMs`, if given. Rejects with `unavailable` if there is no connection. */
   async stream(path: string, timeoutMs?: number): Promise<Stream> {
-    await this.#ready(Math.min(CONNECT_MS, timeoutMs ?? CONNECT_MS));
+    await this.#waitUntilReady(Math.min(CONNECT_TIMEOUT_MS, timeoutMs ?? CONNECT_TIMEOUT_MS));
     const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
     const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     return this.#client.makeBidiStreamRequest<Uint8Array, Uint8Array>(
       path,
       toBuffer,
       (bytes) => bytes,
-      metadata(false),
+      createMetadata(false),
       deadline,
     );
   }
@@ -174,7 +174,7 @@ export class Endpoint {
 
   async #isResponsive(): Promise<boolean> {
     try {
-      const { leader } = await this.unary(STATUS, null, { timeoutMs: PROBE_MS, leaderless: true });
+      const { leader } = await this.unary(STATUS, null, { timeoutMs: PROBE_TIMEOUT_MS, leaderless: true });
       return leader !== 0n;
     } catch (error) {
       // A member that rejects the request is still alive.
@@ -183,7 +183,7 @@ export class Endpoint {
   }
 
   /** Waits until the channel is connected, or has failed so that a call reports the cause immediately. */
-  async #ready(timeoutMs: number): Promise<void> {
+  async #waitUntilReady(timeoutMs: number): Promise<void> {
     const endMs = performance.now() + timeoutMs;
     for (;;) {
       if (this.#closed) throw new QuorumError('unavailable', `${this.address}: closed`);
@@ -200,7 +200,7 @@ export class Endpoint {
 }
 
 /** With `hasleader`, a member without a leader rejects the call immediately instead of letting it time out. */
-function metadata(leaderless: boolean): Metadata {
+function createMetadata(leaderless: boolean): Metadata {
   const fields = new Metadata();
   if (!leaderless) fields.set('hasleader', 'true');
   return fields;

@@ -30,11 +30,11 @@ import type { Method } from './method.ts';
  * Allows for two elections. `MemberAdd` is rejected as "unhealthy" until all members have been connected for 5 s, and
  * is retried.
  */
-const CALL_MS = 10_000;
-const STATUS_MS = 2_000;
+const CALL_TIMEOUT_MS = 10_000;
+const STATUS_TIMEOUT_MS = 2_000;
 /** Defragmentation rewrites the whole file (2 GiB on a slow disk), during which the member does not respond. */
-const DEFRAGMENT_MS = 120_000;
-const COMPACT_MS = 60_000;
+const DEFRAGMENT_TIMEOUT_MS = 120_000;
+const COMPACT_TIMEOUT_MS = 60_000;
 
 export class EtcdAdministration {
   readonly #credentials: ClientCredentials;
@@ -48,13 +48,13 @@ export class EtcdAdministration {
   }
 
   async members(): Promise<readonly Member[]> {
-    const request = { timeoutMs: CALL_MS, kind: 'read' } as const;
+    const request = { timeoutMs: CALL_TIMEOUT_MS, kind: 'read' } as const;
     return (await this.#endpointSet.call(MEMBER_LIST, null, request)).members;
   }
 
   /** The local view of the first member to respond, which may be stale. Returns quickly, even without a quorum. */
   async knownMembers(): Promise<readonly Member[]> {
-    const request = { timeoutMs: STATUS_MS, kind: 'read' } as const;
+    const request = { timeoutMs: STATUS_TIMEOUT_MS, kind: 'read' } as const;
     const { members } = await this.#endpointSet.attempt(request, (endpoint, timeoutMs) =>
       endpoint.unary(KNOWN_MEMBERS, null, { timeoutMs, leaderless: true }),
     );
@@ -85,10 +85,17 @@ export class EtcdAdministration {
     const members = await this.members();
     const found = members.find((member) => member.id === id);
     if (found && !found.learner) return;
-    const { leader } = await this.#endpointSet.call(STATUS, null, { timeoutMs: STATUS_MS, kind: 'read' });
+    const { leader } = await this.#endpointSet.call(STATUS, null, {
+      timeoutMs: STATUS_TIMEOUT_MS,
+      kind: 'read',
+    });
     const clientUrl = members.find((member) => member.id === leader)?.clientUrls[0];
     if (clientUrl === undefined) throw new QuorumError('unavailable', 'there is currently no leader');
-    await this.#endpointAt(new URL(clientUrl).host).unary(MEMBER_PROMOTE, { id }, { timeoutMs: CALL_MS });
+    await this.#endpointAt(new URL(clientUrl).host).unary(
+      MEMBER_PROMOTE,
+      { id },
+      { timeoutMs: CALL_TIMEOUT_MS },
+    );
   }
 
   /** Does nothing if the member has already been removed. */
@@ -99,22 +106,22 @@ export class EtcdAdministration {
 
   /** Status of the member at `host:port`. Works without a quorum. */
   status(address: string): Promise<MemberStatus> {
-    return this.#endpointAt(address).unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
+    return this.#endpointAt(address).unary(STATUS, null, { timeoutMs: STATUS_TIMEOUT_MS, leaderless: true });
   }
 
   alarms(): Promise<readonly Alarm[]> {
-    return this.#endpointSet.call(ALARM_LIST, null, { timeoutMs: CALL_MS, kind: 'read' });
+    return this.#endpointSet.call(ALARM_LIST, null, { timeoutMs: CALL_TIMEOUT_MS, kind: 'read' });
   }
 
   async disarm(memberId: bigint, kind: 'no-space' | 'corrupt'): Promise<void> {
-    const request = { timeoutMs: CALL_MS, kind: 'repeatable' } as const;
+    const request = { timeoutMs: CALL_TIMEOUT_MS, kind: 'repeatable' } as const;
     await this.#endpointSet.call(ALARM_DISARM, { memberId, kind }, request);
   }
 
   /** Drops all history before the revision. Succeeds if it has already been compacted. */
   async compact(revision: bigint): Promise<void> {
     try {
-      await this.#endpointSet.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
+      await this.#endpointSet.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'change' });
     } catch (error) {
       if (!(error instanceof QuorumError) || error.code !== 'compacted') throw error;
     }
@@ -122,17 +129,20 @@ export class EtcdAdministration {
 
   /** Returns one member's free space to the file system. Run it on one member at a time, the leader last. */
   async defragment(address: string): Promise<void> {
-    await this.#endpointAt(address).unary(DEFRAGMENT, null, { timeoutMs: DEFRAGMENT_MS, leaderless: true });
+    await this.#endpointAt(address).unary(DEFRAGMENT, null, {
+      timeoutMs: DEFRAGMENT_TIMEOUT_MS,
+      leaderless: true,
+    });
   }
 
   /** `leaderAddress` is `host:port`. */
   async moveLeader(leaderAddress: string, to: bigint): Promise<void> {
-    await this.#endpointAt(leaderAddress).unary(MOVE_LEADER, { id: to }, { timeoutMs: CALL_MS });
+    await this.#endpointAt(leaderAddress).unary(MOVE_LEADER, { id: to }, { timeoutMs: CALL_TIMEOUT_MS });
   }
 
   /** For calls defined in other modules (`gateway-access.ts`). */
   change<Q, R>(method: Method<Q, R>, request: Q): Promise<R> {
-    return this.#endpointSet.call(method, request, { timeoutMs: CALL_MS, kind: 'change' });
+    return this.#endpointSet.call(method, request, { timeoutMs: CALL_TIMEOUT_MS, kind: 'change' });
   }
 
   close(): void {

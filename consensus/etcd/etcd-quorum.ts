@@ -24,12 +24,12 @@ import { LeaderGuard } from './leader-guard.ts';
 import { LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE } from './lease-messages.ts';
 
 /** Allows for fsync on a slow disk. A proposal lost with a failed leader is abandoned sooner (`leader-guard.ts`). */
-const TXN_MS = 5_000;
+const TXN_TIMEOUT_MS = 5_000;
 /** Allows for an election and a retry on another member. */
-const RANGE_MS = 5_000;
-const LEASE_MS = 5_000;
+const RANGE_TIMEOUT_MS = 5_000;
+const LEASE_TIMEOUT_MS = 5_000;
 /** Physical compaction deletes in small batches with pauses. */
-const COMPACT_MS = 60_000;
+const COMPACT_TIMEOUT_MS = 60_000;
 
 export interface EtcdOptions {
   /** `host:port`, the nearest first. */
@@ -54,7 +54,7 @@ export class EtcdQuorum implements KeyValueQuorum {
     const kind = isWrite(txn) ? 'change' : 'read';
     const request = this.#keys.txn(txn);
     const { header, succeeded, results } = await this.#endpoints.attempt(
-      { timeoutMs: TXN_MS, ...options, kind },
+      { timeoutMs: TXN_TIMEOUT_MS, ...options, kind },
       (endpoint, timeoutMs) =>
         this.#leader.guard(endpoint, options.signal, (signal) =>
           endpoint.unary(TXN, request, { timeoutMs, signal }),
@@ -66,7 +66,7 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async range(request: RangeRequest, options: CallOptions = {}): Promise<RangeResult> {
-    const query = { timeoutMs: RANGE_MS, ...options, kind: 'read' } as const;
+    const query = { timeoutMs: RANGE_TIMEOUT_MS, ...options, kind: 'read' } as const;
     const { header, values, more } = await this.#endpoints.call(RANGE, this.#keys.range(request), query);
     this.#leader.recordTerm(header.raftTerm);
     return { values: values.map((value) => this.#keys.stripPrefix(value)), more, revision: header.revision };
@@ -83,14 +83,14 @@ export class EtcdQuorum implements KeyValueQuorum {
   async grant(ttlMs: number): Promise<Lease> {
     const ttlSeconds = Math.ceil(ttlMs / 1_000);
     // If the request is applied twice, the orphaned lease simply expires.
-    const request = { timeoutMs: LEASE_MS, kind: 'repeatable' } as const;
+    const request = { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' } as const;
     const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, request);
     return { id: lease.id, ttlMs: Number(lease.ttlSeconds) * 1_000 };
   }
 
   async keepAlive(id: bigint): Promise<number> {
     const { ttlSeconds } = await this.#endpoints.attempt(
-      { timeoutMs: LEASE_MS, kind: 'repeatable' },
+      { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' },
       (endpoint, timeoutMs) => endpoint.exchange(LEASE_KEEP_ALIVE, { id }, timeoutMs),
     );
     if (ttlSeconds <= 0n) throw new QuorumError('not-found', 'the lease has expired');
@@ -98,11 +98,11 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async revoke(id: bigint): Promise<void> {
-    await this.#endpoints.call(LEASE_REVOKE, { id }, { timeoutMs: LEASE_MS, kind: 'repeatable' });
+    await this.#endpoints.call(LEASE_REVOKE, { id }, { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' });
   }
 
   async compact(revision: bigint): Promise<void> {
-    await this.#endpoints.call(COMPACT, { revision }, { timeoutMs: COMPACT_MS, kind: 'change' });
+    await this.#endpoints.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'change' });
   }
 
   /** Uses these certificates for new calls. */

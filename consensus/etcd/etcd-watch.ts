@@ -15,7 +15,7 @@ import type { EndpointSet } from './endpoint-set.ts';
 import type { KeySpace } from './key-space.ts';
 import { WATCH, type WatchMessage, type WatchResponse } from './watch-messages.ts';
 
-const OPEN_MS = 5_000; // Total across all members.
+const OPEN_TIMEOUT_MS = 5_000; // Total across all members.
 const PROBE_INTERVAL_MS = 1_000;
 const IDLE_TIMEOUT_MS = 5_000; // A loaded member responds late. This allows for three elections.
 
@@ -49,7 +49,7 @@ export class EtcdWatch implements Watch {
     this.done.catch(() => {}); // The caller may attach its handler later.
     const create: WatchMessage = { type: 'create', ...keys.range(request) };
     endpoints
-      .attempt({ timeoutMs: OPEN_MS, kind: 'read' }, (endpoint, timeoutMs) =>
+      .attempt({ timeoutMs: OPEN_TIMEOUT_MS, kind: 'read' }, (endpoint, timeoutMs) =>
         this.#ended ? Promise.resolve() : this.#open(endpoint, create, timeoutMs),
       )
       .catch((error: Error) => this.#end(error));

@@ -11,9 +11,9 @@ import type { Endpoint } from './endpoint.ts';
 const POLL_AFTER_MS = 300;
 const POLL_INTERVAL_MS = 150;
 /** Status is served from memory, so a member that misses this timeout is unresponsive. */
-const STATUS_MS = 1_500;
+const STATUS_TIMEOUT_MS = 1_500;
 /** A term observed longer ago than this may not be that of the leader receiving the write. */
-const FRESH_MS = 1_000;
+const TERM_MAX_AGE_MS = 1_000;
 
 export class LeaderGuard {
   #term = 0n;
@@ -32,7 +32,7 @@ export class LeaderGuard {
     call: (signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
     const abandon = new AbortController();
-    const knownTerm = performance.now() - this.#observedMs < FRESH_MS ? this.#term : null;
+    const knownTerm = performance.now() - this.#observedMs < TERM_MAX_AGE_MS ? this.#term : null;
     let done = false;
     let timer: NodeJS.Timeout;
     const poll = async (term: bigint | null): Promise<void> => {
@@ -59,7 +59,7 @@ export class LeaderGuard {
 /** Null when the member does not answer. */
 async function fetchStatus(endpoint: Endpoint): Promise<MemberStatus | 'denied' | null> {
   try {
-    return await endpoint.unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
+    return await endpoint.unary(STATUS, null, { timeoutMs: STATUS_TIMEOUT_MS, leaderless: true });
   } catch (error) {
     return error instanceof QuorumError && error.code === 'denied' ? 'denied' : null;
   }

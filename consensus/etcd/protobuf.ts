@@ -24,31 +24,32 @@ export type Field = Node | null;
 export type MessageFields = readonly Field[];
 
 /** int64, uint64, enum or bool; left out when 0. */
-export const integer = (number: number, value: bigint | number): Field =>
-  BigInt(value) === 0n ? null : oneofInteger(number, value);
+export const integer = (fieldNumber: number, value: bigint | number): Field =>
+  BigInt(value) === 0n ? null : oneofInteger(fieldNumber, value);
 
 /** A member of a oneof: written even when it is 0. */
-export function oneofInteger(number: number, value: bigint | number): Field {
+export function oneofInteger(fieldNumber: number, value: bigint | number): Field {
   const content = BigInt.asUintN(64, BigInt(value));
-  const tag = (number << 3) | VARINT;
+  const tag = (fieldNumber << 3) | VARINT;
   const contentBytes = varintBytes(content);
   return { tag, content, contentBytes, sizeBytes: varintBytes(tag) + contentBytes };
 }
 
-export const flag = (number: number, value: boolean): Field => integer(number, value ? 1 : 0);
+export const flag = (fieldNumber: number, value: boolean): Field => integer(fieldNumber, value ? 1 : 0);
 
-export const bytes = (number: number, value: Uint8Array): Field =>
-  value.length === 0 ? null : delimited(number, value.length, value);
+export const bytes = (fieldNumber: number, value: Uint8Array): Field =>
+  value.length === 0 ? null : delimited(fieldNumber, value.length, value);
 
-export const text = (number: number, value: string): Field => bytes(number, Buffer.from(value, 'utf8'));
+export const text = (fieldNumber: number, value: string): Field =>
+  bytes(fieldNumber, Buffer.from(value, 'utf8'));
 
 /** Written even if empty, because an empty message differs from an absent one. */
-export function message(number: number, fields: MessageFields): Field {
-  return delimited(number, contentBytes(fields), fields);
+export function message(fieldNumber: number, fields: MessageFields): Field {
+  return delimited(fieldNumber, contentBytes(fields), fields);
 }
 
-function delimited(number: number, contentBytes: number, content: Uint8Array | MessageFields): Node {
-  const tag = (number << 3) | LENGTH_DELIMITED;
+function delimited(fieldNumber: number, contentBytes: number, content: Uint8Array | MessageFields): Node {
+  const tag = (fieldNumber << 3) | LENGTH_DELIMITED;
   const sizeBytes = varintBytes(tag) + varintBytes(contentBytes) + contentBytes;
   return { tag, content, contentBytes, sizeBytes };
 }

@@ -21,7 +21,7 @@ const warned = (reason: string): VersionVerdict => ({ verdict: 'warned', reason 
 const PATCH_MIN_3_4 = 22;
 /** 3.5.0 to 3.5.2 corrupt data after a crash under load; 3.5.3 to 3.5.5 still can through authentication and defragmentation. */
 const PATCH_MIN_3_5 = 6;
-/** First patch with all security fixes known now, by minor. */
+/** The first patch release with all known security fixes, by minor version. */
 export const PATCH_RECOMMENDED: ReadonlyMap<number, number> = new Map([
   [5, 34],
   [6, 16],

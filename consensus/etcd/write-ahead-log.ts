@@ -37,7 +37,7 @@ export interface CommitRecord {
 /** Takes the whole newest segment. Returns null if all its entries are committed or it cannot be parsed. */
 export function buildCommitRecord(segment: Buffer): CommitRecord | null {
   let state: HardState | null = null;
-  let last = 0n;
+  let lastIndex = 0n;
   let offset = 0;
   let checksum = 0;
   for (const { end, type, crc, data } of readRecords(segment)) {
@@ -47,19 +47,19 @@ export function buildCommitRecord(segment: Buffer): CommitRecord | null {
       if (next !== crc) break; // A torn write, which etcd truncates too.
       checksum = next;
       if (type === STATE) state = decodeHardState(data);
-      else if (type === ENTRY) last = decodeEntryIndex(data); // Rewriting an entry discards all later ones.
+      else if (type === ENTRY) lastIndex = decodeEntryIndex(data); // Rewriting an entry discards all later ones.
     }
     offset = end;
   }
-  if (!state || last <= state.commit) return null;
+  if (!state || lastIndex <= state.commit) return null;
   const { term, vote } = state;
-  const data = encode([oneofInteger(1, term), oneofInteger(2, vote), oneofInteger(3, last)]);
+  const data = encode([oneofInteger(1, term), oneofInteger(2, vote), oneofInteger(3, lastIndex)]);
   const record = encode([
     oneofInteger(1, STATE),
     oneofInteger(2, crc32c(data, 0, data.length, checksum)),
     bytes(3, data),
   ]);
-  return { offset, bytes: toFrame(record), entries: last - state.commit };
+  return { offset, bytes: toFrame(record), entries: lastIndex - state.commit };
 }
 
 interface WalRecord {
@@ -72,13 +72,13 @@ interface WalRecord {
 
 /** Stops at the first incomplete record. */
 function* readRecords(segment: Buffer): Generator<WalRecord> {
-  for (let at = 0; at + FRAME_BYTES <= segment.length; ) {
-    const frame = segment.readBigUInt64LE(at);
+  for (let offset = 0; offset + FRAME_BYTES <= segment.length; ) {
+    const frame = segment.readBigUInt64LE(offset);
     const padding = Number((frame >> 56n) & 0x7n);
-    const from = at + FRAME_BYTES;
+    const from = offset + FRAME_BYTES;
     const to = from + Number(frame & LENGTH_MASK);
-    at = to + padding;
-    if (to === from || at > segment.length) return;
+    offset = to + padding;
+    if (to === from || offset > segment.length) return;
     let type = 0n;
     let crc = 0;
     let data: Uint8Array = new Uint8Array();
@@ -93,7 +93,7 @@ function* readRecords(segment: Buffer): Generator<WalRecord> {
       if (error instanceof ProtobufError) return;
       throw error;
     }
-    yield { end: at, type, crc, data };
+    yield { end: offset, type, crc, data };
   }
 }
 

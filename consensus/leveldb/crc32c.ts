@@ -18,28 +18,28 @@ for (let k = 1; k < 8; k++) {
     TABLES[k]![n] = (previous >>> 8) ^ TABLES[0]![previous & 0xff]!;
   }
 }
-const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
-  ...[Int32Array, Int32Array, Int32Array, Int32Array],
-  ...[Int32Array, Int32Array, Int32Array, Int32Array],
-];
+type Table = Int32Array;
+const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [Table, Table, Table, Table, Table, Table, Table, Table];
 
 /** The unsigned checksum of bytes [from, to). `initial` is the checksum of the preceding data. */
 export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, initial = 0): number {
   let crc = ~initial;
-  let at = from;
-  for (; at + 8 <= to; at += 8) {
-    const low = crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
+  let offset = from;
+  for (; offset + 8 <= to; offset += 8) {
+    const low =
+      crc ^
+      (bytes[offset]! | (bytes[offset + 1]! << 8) | (bytes[offset + 2]! << 16) | (bytes[offset + 3]! << 24));
     crc =
       T7[low & 0xff]! ^
       T6[(low >>> 8) & 0xff]! ^
       T5[(low >>> 16) & 0xff]! ^
       T4[low >>> 24]! ^
-      T3[bytes[at + 4]!]! ^
-      T2[bytes[at + 5]!]! ^
-      T1[bytes[at + 6]!]! ^
-      T0[bytes[at + 7]!]!;
+      T3[bytes[offset + 4]!]! ^
+      T2[bytes[offset + 5]!]! ^
+      T1[bytes[offset + 6]!]! ^
+      T0[bytes[offset + 7]!]!;
   }
-  for (; at < to; at++) crc = T0[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8);
+  for (; offset < to; offset++) crc = T0[(crc ^ bytes[offset]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 

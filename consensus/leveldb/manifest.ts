@@ -38,39 +38,39 @@ async function readIfExists(path: string): Promise<Buffer | null> {
 function readRecords(file: Buffer): Buffer[] {
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
-  for (let at = 0; at + HEADER_BYTES <= file.length; ) {
-    const remaining = BLOCK_BYTES - (at % BLOCK_BYTES);
+  for (let offset = 0; offset + HEADER_BYTES <= file.length; ) {
+    const remaining = BLOCK_BYTES - (offset % BLOCK_BYTES);
     if (remaining < HEADER_BYTES) {
-      at += remaining;
+      offset += remaining;
       continue;
     }
-    const type = file[at + 6]!;
-    const end = at + HEADER_BYTES + file.readUInt16LE(at + 4);
+    const type = file[offset + 6]!;
+    const end = offset + HEADER_BYTES + file.readUInt16LE(offset + 4);
     if (end > file.length) break; // The record is still being written, or its write was interrupted.
-    if (maskedCrc32c(file, at + 6, end) !== file.readUInt32LE(at))
+    if (maskedCrc32c(file, offset + 6, end) !== file.readUInt32LE(offset))
       throw new RangeError('manifest: checksum mismatch');
-    parts.push(file.subarray(at + HEADER_BYTES, end));
+    parts.push(file.subarray(offset + HEADER_BYTES, end));
     if (type === RECORD.full || type === RECORD.last) {
       records.push(Buffer.concat(parts));
       parts = [];
     }
-    at = end;
+    offset = end;
   }
   return records;
 }
 
 function applyEdit(edit: Buffer, live: Set<number>): void {
-  let at = 0;
+  let offset = 0;
   const readNumber = (): number => {
-    const [value, end] = readVarint(edit, at);
-    at = end;
+    const [value, end] = readVarint(edit, offset);
+    offset = end;
     return value;
   };
   const skipText = (): void => {
-    const length = readNumber(); // Read the length first, because that advances `at`.
-    at += length;
+    const length = readNumber(); // Read the length first, because that advances `offset`.
+    offset += length;
   };
-  while (at < edit.length) {
+  while (offset < edit.length) {
     const tag = readNumber();
     if (tag === TAG.comparator) skipText();
     else if (NUMBER_TAGS.includes(tag)) readNumber();

@@ -49,8 +49,8 @@ function checkTable(file: Buffer): void {
   if (next !== footerOffset) throw new RangeError(`unexpected bytes between ${next} and the footer`);
 }
 
-function readHandle(bytes: Uint8Array, at: number): [Handle, number] {
-  const [offset, sizeOffset] = readVarint(bytes, at);
+function readHandle(bytes: Uint8Array, position: number): [Handle, number] {
+  const [offset, sizeOffset] = readVarint(bytes, position);
   const [size, end] = readVarint(bytes, sizeOffset);
   return [{ offset, size }, end];
 }
@@ -76,13 +76,13 @@ function readBlockValues(block: Uint8Array): Uint8Array[] {
   const restarts = view.getUint32(block.length - 4, true);
   const end = block.length - 4 * (restarts + 1);
   const values: Uint8Array[] = [];
-  for (let at = 0; at < end; ) {
-    const [, unsharedOffset] = readVarint(block, at);
+  for (let position = 0; position < end; ) {
+    const [, unsharedOffset] = readVarint(block, position);
     const [unshared, lengthOffset] = readVarint(block, unsharedOffset);
     const [length, keyOffset] = readVarint(block, lengthOffset);
-    at = keyOffset + unshared + length;
-    if (at > end) throw new RangeError('index entry');
-    values.push(block.subarray(at - length, at));
+    position = keyOffset + unshared + length;
+    if (position > end) throw new RangeError('index entry');
+    values.push(block.subarray(position - length, position));
   }
   return values;
 }

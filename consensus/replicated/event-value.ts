@@ -9,7 +9,7 @@
  *
  * The body contains the event id, so a blob belongs to one event and is deleted when that event is trimmed.
  */
-import { hash as digestOf } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { buildRecord, decodeRecord, encodeCanonical, isRedactedRecord } from '../event-codec.ts';
 import type { SealedEvent } from '../event-group.ts';
 import type { StoredEvent } from '../event-log.ts';
@@ -42,12 +42,12 @@ export function encodeInlineValue(sealed: SealedEvent): Uint8Array {
 }
 
 export function encodeShortValue({ event }: SealedEvent, body: Uint8Array): Uint8Array {
-  const head = Buffer.alloc(SHORT_BYTES);
-  head[0] = SHORT;
-  head.set(digestOf('sha256', body, 'buffer'), 1);
-  head.writeUInt32BE(body.length, 1 + DIGEST_BYTES);
+  const header = Buffer.alloc(SHORT_BYTES);
+  header[0] = SHORT;
+  header.set(hash('sha256', body, 'buffer'), 1);
+  header.writeUInt32BE(body.length, 1 + DIGEST_BYTES);
   const bare = encodeCanonical({ ...event, reason: '', payload: new Uint8Array() });
-  return Buffer.concat([head, buildRecord(bare, event.hash, event.signature)]);
+  return Buffer.concat([header, buildRecord(bare, event.hash, event.signature)]);
 }
 
 export function encodeEventBody({
@@ -62,7 +62,7 @@ export function encodeEventBody({
 
 /** Puts for a body's chunks. Chunk 0 comes last, so its presence implies that all are present. */
 export function blobPuts(body: Uint8Array): Extract<Operation, { type: 'put' }>[] {
-  const sha256 = digestOf('sha256', body);
+  const sha256 = hash('sha256', body);
   const puts: Extract<Operation, { type: 'put' }>[] = [];
   for (let n = Math.ceil(body.length / CHUNK_BYTES) - 1; n >= 0; n--) {
     const value = body.subarray(n * CHUNK_BYTES, (n + 1) * CHUNK_BYTES);
@@ -95,7 +95,7 @@ export function decodeEventValue(value: Uint8Array, body: Buffer | null): Buffer
   // The quorum holds only originals. A redacted record would let anyone who can write to it choose the content.
   if (bytes[0] === WHOLE) return isRedactedRecord(bytes.subarray(1)) ? null : bytes.subarray(1);
   const blob = parseBlobRef(value);
-  if (!blob || !body || digestOf('sha256', body) !== blob.sha256) return null;
+  if (!blob || !body || hash('sha256', body) !== blob.sha256) return null;
   try {
     const event = decodeRecord(bytes.subarray(SHORT_BYTES));
     const [id, reason, payload] = splitBody(body);
@@ -116,11 +116,11 @@ export function extractEventHash(value: Uint8Array): Uint8Array | null {
 
 function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {
   const parts: Buffer[] = [];
-  for (let at = 0; parts.length < 3; ) {
-    const from = at + 4;
-    at = from + body.readUInt32BE(at);
-    if (at > body.length) throw new RangeError('truncated body');
-    parts.push(body.subarray(from, at));
+  for (let offset = 0; parts.length < 3; ) {
+    const from = offset + 4;
+    offset = from + body.readUInt32BE(offset);
+    if (offset > body.length) throw new RangeError('truncated body');
+    parts.push(body.subarray(from, offset));
   }
   return parts as [Buffer, Buffer, Buffer];
 }

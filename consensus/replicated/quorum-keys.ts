@@ -6,7 +6,7 @@
  *   events/<16 digits> event value (event-value.ts)       contiguous above the floor, up to the head
  *   blob/<sha256>/<n>  chunks of a large body             written before the event that refers to it
  *   ack/<node>         {seq, hash, gen, atMs}             durable on that gateway
- *   checkpoint/<16 digits>  {nodes: {<node>: signed head}}
+ *   checkpoint/<16 digits>  one signed head per gateway
  *   vault/…            replicated-vault.ts
  *
  * `events/`, `floor` and `head` are adjacent in key order, so that one watch covers them all.
@@ -51,7 +51,7 @@ export interface Meta {
 }
 
 export function encodeMeta({ clusterId, generation }: Meta): Uint8Array {
-  return json({ clusterId, gen: generation, format: 1, chain: 'sha256' });
+  return encodeJson({ clusterId, gen: generation, format: 1, chain: 'sha256' });
 }
 
 /** Returns null if the value is malformed or has an unknown format. */
@@ -62,7 +62,7 @@ export function decodeMeta(value: Uint8Array): Meta | null {
 }
 
 export function encodeHead(head: Head): Uint8Array {
-  return json(headFields(head));
+  return encodeJson(headFields(head));
 }
 
 export function decodeHead(value: Uint8Array): Head | null {
@@ -77,7 +77,7 @@ export interface Ack extends Head {
 }
 
 export function encodeAck(ack: Ack): Uint8Array {
-  return json({ ...headFields(ack), atMs: ack.atMs });
+  return encodeJson({ ...headFields(ack), atMs: ack.atMs });
 }
 
 export function decodeAck(value: Uint8Array): Ack | null {
@@ -92,7 +92,7 @@ function headFields({ position, hash, generation }: Head): object {
   return { seq, hash: Buffer.from(hash).toString('hex'), gen: generation };
 }
 
-function json(value: object): Uint8Array {
+function encodeJson(value: object): Uint8Array {
   return Buffer.from(JSON.stringify(value));
 }
 

@@ -23,7 +23,7 @@ import type { QuorumView } from './quorum-view.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import type { TamperWatch } from './tamper-watch.ts';
 
-/** What the tail and the sequencer of a replica share. */
+/** The ports that a replica's tail and sequencer share. */
 export interface ReplicaPorts extends Pick<SegmentPorts, 'changesKeys'> {
   readonly quorum: KeyValueQuorum;
   readonly store: ReplicaStore;
@@ -159,8 +159,8 @@ export class QuorumTail {
     if (accepted.length === 0) return false;
     await this.#store(accepted);
     for (const [i] of accepted.entries()) {
-      const { position, entry: value } = entries[i]!;
-      this.#ports.tamper.markVerified(position, value.modRevision);
+      const { position, entry } = entries[i]!;
+      this.#ports.tamper.markVerified(position, entry.modRevision);
     }
     return this.#ports.store.head.position > local.position;
   }
@@ -177,8 +177,8 @@ export class QuorumTail {
   async #validPrefix(local: Head, entries: readonly EventEntry[]): Promise<SealedEvent[]> {
     const chained: SealedEvent[] = [];
     let prev = local.hash;
-    for (const { position, entry: value } of entries) {
-      const record = await this.#ports.events.loadRecord(value);
+    for (const { position, entry } of entries) {
+      const record = await this.#ports.events.loadRecord(entry);
       const sealed = record && this.#ports.decodeNext(record, position, prev);
       if (!sealed) break;
       chained.push(sealed);

@@ -35,7 +35,7 @@ export class QuorumView {
   #tamperReason = '';
   #fencedReason: string | null = null;
   #noQuorumReason = 'the quorum was not reached yet';
-  /** When there was last no problem. */
+  /** When the quorum was last healthy. */
   #healthyAtMs: number;
 
   constructor(options: QuorumViewOptions) {
@@ -175,7 +175,7 @@ export class QuorumView {
 
   #fence(reason: string): void {
     this.#fencedReason = reason;
-    this.#head = null; // Nothing of that history may be followed.
+    this.#head = null; // That history must not be followed.
   }
 
   #updateHealthyAt(): void {

@@ -110,8 +110,8 @@ function remoteSource({ quorum, peers, view, timeoutMs }: RepairPorts): PeerLog 
         await view.refresh();
         while (view.floor && next > view.floor.position) {
           const found = await events.fetch(next);
-          for (const { entry: value } of found) {
-            const record = await events.loadRecord(value);
+          for (const { entry } of found) {
+            const record = await events.loadRecord(entry);
             if (!record) return;
             yield record;
             next += 1n;

@@ -38,7 +38,7 @@ const GROUP_LIMITS: GroupLimits = {
   bytes: 512 * 1024, // Payload bytes. With names and signatures this stays below the 1 MiB of a transaction.
 };
 
-const REMOVED = 'this gateway was removed from the cluster';
+const REMOVED_MESSAGE = 'this gateway was removed from the cluster';
 
 export interface SequencerPorts extends ReplicaPorts {
   readonly tail: QuorumTail;
@@ -79,8 +79,8 @@ export class ReplicatedSequencer {
     if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
     if (view.problemDurationMs >= timing.appendTimeoutMs)
       return Promise.reject(new LogError('no-quorum', view.problem));
-    return this.#queue.add({ batch, expect, signal }, (waiting) => {
-      this.#pending.setDeadline(waiting, this.#ports.clock.elapsedMs() + timing.appendTimeoutMs);
+    return this.#queue.add({ batch, expect, signal }, (pending) => {
+      this.#pending.setDeadline(pending, this.#ports.clock.elapsedMs() + timing.appendTimeoutMs);
       this.#running ??= this.#run();
     });
   }
@@ -103,7 +103,7 @@ export class ReplicatedSequencer {
     while (hasPending()) {
       this.#pending.fill(GROUP_LIMITS);
       try {
-        await this.#round();
+        await this.#runRound();
       } catch (error) {
         await this.#onFailure(error);
       }
@@ -112,7 +112,7 @@ export class ReplicatedSequencer {
     this.#running = null;
   }
 
-  async #round(): Promise<void> {
+  async #runRound(): Promise<void> {
     await this.#ports.store.checkWritable();
     const attempt = await this.#validate();
     if (!attempt) return this.#catchUp();
@@ -130,7 +130,7 @@ export class ReplicatedSequencer {
       const head = view.head;
       if (view.problem !== '' || !tail.isAtHead || head?.position !== store.head.position) return null;
       const { position, hash } = store.head;
-      if (!this.#ports.mayWrite(position + 1n)) throw new LogError('fenced', REMOVED);
+      if (!this.#ports.mayWrite(position + 1n)) throw new LogError('fenced', REMOVED_MESSAGE);
       const base = { position, hash, generation: view.generation };
       const validated = await validateGroup(this.#upToKeyChange(), base, {
         lookups: store,
@@ -242,7 +242,7 @@ export class ReplicatedSequencer {
   async #onNoSpace(
     { head }: Attempt,
     newlyInDoubt: readonly PendingAppend[],
-    refusal: QuorumError,
+    noSpaceError: QuorumError,
   ): Promise<void> {
     const { view, tail } = this.#ports;
     if ((await view.refresh()) === null) throw new QuorumError('unavailable', view.problem);
@@ -251,7 +251,7 @@ export class ReplicatedSequencer {
       return;
     }
     this.#pending.clearDoubt(newlyInDoubt);
-    throw refusal;
+    throw noSpaceError;
   }
 
   async #onFailure(error: unknown): Promise<void> {

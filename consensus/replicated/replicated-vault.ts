@@ -177,9 +177,9 @@ export class ReplicatedVault implements VaultStore {
       return await run();
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
-      const code =
-        error.code === 'unclear' ? 'unresolved' : error.code === 'no-space' ? 'quota-full' : 'no-quorum';
-      throw new LogError(code, `the vault: ${error.message}`);
+      const message = `the vault: ${error.message}`;
+      if (error.code === 'unclear') throw new LogError('unresolved', message);
+      throw new LogError(error.code === 'no-space' ? 'quota-full' : 'no-quorum', message);
     }
   }
 }

@@ -53,8 +53,9 @@ export class StandbyAckGate {
     this.#waiting.push({ position: last, resolve });
     void this.#poll();
     await promise;
-    if (last > this.#acked)
-      this.#unreplicatedEvents += last - (first > this.#acked ? first - 1n : this.#acked);
+    if (last <= this.#acked) return;
+    const countFrom = first > this.#acked ? first - 1n : this.#acked;
+    this.#unreplicatedEvents += last - countFrom;
   }
 
   close(): void {
@@ -105,8 +106,8 @@ export class StandbyAckGate {
       if (this.#waiting.length > 0 || !this.#isAlive) void this.#poll();
     });
     this.#watches.set(key, watch);
-    const ended = (): boolean => this.#watches.delete(key);
-    watch.done.then(ended, ended);
+    const onEnded = (): boolean => this.#watches.delete(key);
+    watch.done.then(onEnded, onEnded);
   }
 
   #release(): void {

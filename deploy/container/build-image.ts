@@ -8,7 +8,7 @@
  */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { debianPackage } from '../debian/build-package.ts';
+import { ensureDebianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
 import { toolVersions, writeProvenance } from '../debian/provenance.ts';
 import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
@@ -49,18 +49,18 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
   const source = resolveSource();
   const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
   const extraComponents = etcd.map(describeCustomEtcd);
-  const packageFile = debianPackage({ quick: options.quick ?? false });
+  const packageFile = ensureDebianPackage({ quick: options.quick ?? false });
   const architecture = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Architecture').trim();
   mkdirSync(out, { recursive: true });
-  const debian = resolve(options.debian ?? join(out, 'debian.tar'));
-  if (options.debian === undefined) buildDebianLayer(debian);
+  const debianLayer = resolve(options.debian ?? join(out, 'debian.tar'));
+  if (options.debian === undefined) buildDebianLayer(debianLayer);
   const scratch = mkdtempSync(join(ROOT, '.build/container-'));
   try {
     const tree = join(scratch, 'tree');
     const upperLayer = join(scratch, 'sealgate.tar');
     mkdirSync(tree);
     await populateSealgateTree(tree, packageFile, etcd[0]);
-    const sbom = buildImageSbom(tree, debian, extraComponents, join(scratch, 'debian'));
+    const sbom = buildImageSbom(tree, debianLayer, extraComponents, join(scratch, 'debian'));
     writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
     packTree(tree, upperLayer, source.seconds);
     const created = new Date(source.seconds * 1000).toISOString().replace('.000', '');
@@ -71,7 +71,7 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
       architecture,
       created,
       layers: [
-        { file: debian, createdBy: `mmdebstrap ${SUITE}` },
+        { file: debianLayer, createdBy: `mmdebstrap ${SUITE}` },
         { file: upperLayer, createdBy: `sealgate ${source.version}` },
       ],
       labels: {
@@ -93,7 +93,7 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
       kind: 'container-image',
       source,
       parameters: { suite: SUITE, quick: options.quick ?? false },
-      inputs: [packageFile, debian, ...etcd],
+      inputs: [packageFile, debianLayer, ...etcd],
       tools: toolVersions('mmdebstrap', 'umoci', 'skopeo', 'tar'),
     });
     return { layout, tag, digest, archive };

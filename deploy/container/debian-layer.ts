@@ -8,7 +8,7 @@ export const USER_ID = 10025;
 export const VOLUME = '/var/lib/sealgate';
 const PACKAGES = ['etcd-server', 'libstdc++6', 'tini'];
 /** Folders under /usr/share. Copyright files are kept. */
-const EXCLUDED = ['doc', 'info', 'locale', 'man'];
+const EXCLUDED_FOLDERS = ['doc', 'info', 'locale', 'man'];
 const HOOKS = [
   `chroot "$1" groupadd --gid ${USER_ID} sealgate`,
   `chroot "$1" useradd --uid ${USER_ID} --gid ${USER_ID} --home-dir ${VOLUME} --shell /usr/sbin/nologin --no-log-init sealgate`,
@@ -22,7 +22,7 @@ const HOOKS = [
 /** Writes the layer as a tar file, using the current Debian packages. Requires root or user namespaces. */
 export function buildDebianLayer(file: string): void {
   const tempFile = `${file}.draft.tar`;
-  const excludeOptions = EXCLUDED.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);
+  const excludeOptions = EXCLUDED_FOLDERS.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);
   execFileSync(
     'mmdebstrap',
     [

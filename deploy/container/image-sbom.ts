@@ -12,7 +12,7 @@ import {
 import { sha256File } from '../debian/provenance.ts';
 import { ROOT, runTool } from '../debian/run-tool.ts';
 
-const STATUS = 'var/lib/dpkg/status';
+const DPKG_STATUS_PATH = 'var/lib/dpkg/status';
 
 /** Describes a custom etcd binary. Throws if the gateway does not support its version. */
 export function describeCustomEtcd(program: string): Component {
@@ -43,8 +43,8 @@ export function buildImageSbom(
   scratch: string,
 ): string {
   mkdirSync(scratch);
-  runTool(scratch, 'tar', '-xf', debian, './usr/share/doc', `./${STATUS}`);
-  const status = readFileSync(join(scratch, STATUS), 'utf8');
+  runTool(scratch, 'tar', '-xf', debian, './usr/share/doc', `./${DPKG_STATUS_PATH}`);
+  const status = readFileSync(join(scratch, DPKG_STATUS_PATH), 'utf8');
   const sbom = withDebianPackages(readInstalledSbom(tree), status, {
     name: 'sealgate',
     type: 'container',

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { USER_ID, VOLUME } from './debian-layer.ts';
 
 /** No registry has this name, so a missing image is never pulled from a third party. */
-const NAME = 'localhost/sealgate';
+const IMAGE_NAME = 'localhost/sealgate';
 const SECOND_NS = 1e9;
 /** A Docker extension. The OCI specification reserves the field, and runtimes that do not support it ignore it. */
 const HEALTH_CHECK = {
@@ -110,6 +110,6 @@ export function writeLayout(
 export function writeArchive(layout: string, tag: string, file: string): void {
   rmSync(file, { force: true });
   const from = `oci:${layout}:${tag}`;
-  const to = `docker-archive:${file}:${NAME}:${tag}`;
-  run('skopeo', '--insecure-policy', 'copy', `--additional-tag=${NAME}:latest`, from, to);
+  const to = `docker-archive:${file}:${IMAGE_NAME}:${tag}`;
+  run('skopeo', '--insecure-policy', 'copy', `--additional-tag=${IMAGE_NAME}:latest`, from, to);
 }

@@ -7,7 +7,7 @@ import { ROOT, runTool } from '../debian/run-tool.ts';
 import { normaliseTree, writeTreeFile } from '../debian/tree.ts';
 
 const SCRIPT_DIR = import.meta.dirname;
-const PROGRAM = 'usr/lib/sealgate';
+const PROGRAM_DIR = 'usr/lib/sealgate';
 const DOC_DIR = 'usr/share/doc/sealgate';
 
 /** A single file that bundles `zod` and `yaml`. `dist/` bundles them too, so their licences are already shipped. */
@@ -28,18 +28,18 @@ export async function populateSealgateTree(
   etcd: string | undefined,
 ): Promise<void> {
   const unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -x -C "$1" "./$2" "./$3"';
-  execFileSync('bash', ['-o', 'pipefail', '-c', unpack, packageFile, tree, PROGRAM, DOC_DIR], {
+  execFileSync('bash', ['-o', 'pipefail', '-c', unpack, packageFile, tree, PROGRAM_DIR, DOC_DIR], {
     stdio: 'inherit',
   });
-  const [node] = globSync(`${PROGRAM}/**/bin/node`, { cwd: tree });
+  const [node] = globSync(`${PROGRAM_DIR}/**/bin/node`, { cwd: tree });
   if (!node) throw new Error(`${packageFile} has no Node`);
-  writeTreeFile(tree, `${PROGRAM}/dist/container.js`, await bundleContainerProgram());
+  writeTreeFile(tree, `${PROGRAM_DIR}/dist/container.js`, await bundleContainerProgram());
   for (const [name, file] of Object.entries({ sealgate: 'main.js', 'sealgate-container': 'container.js' })) {
     const lines = [
       '#!/bin/sh',
       '# Disable core dumps, which could contain keys or decrypted messages.',
       'ulimit -c 0',
-      `exec /${node} /${PROGRAM}/dist/${file} "$@"\n`,
+      `exec /${node} /${PROGRAM_DIR}/dist/${file} "$@"\n`,
     ];
     writeTreeFile(tree, `usr/bin/${name}`, lines.join('\n'), 0o755);
   }

@@ -42,7 +42,7 @@ export interface PackageOptions {
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 const SCRIPT_DIR = import.meta.dirname;
 
-function architecture(): string {
+function getArchitecture(): string {
   const name = ARCHITECTURES[process.arch];
   if (!name) throw new Error(`no package for ${process.arch}`);
   return name;
@@ -50,7 +50,7 @@ function architecture(): string {
 
 function packagePath({ out, quick }: PackageOptions, { version }: Source): string {
   const folder = resolve(out ?? join(ROOT, '.build/packages', quick ? 'quick' : ''));
-  return join(folder, `sealgate_${version}_${architecture()}.deb`);
+  return join(folder, `sealgate_${version}_${getArchitecture()}.deb`);
 }
 
 /** All inputs that determine the package. An earlier commit is packaged with the current scripts. */
@@ -58,9 +58,9 @@ function describeBuild(options: PackageOptions, source: Source): Build {
   const scripts = globSync(['*.ts', 'preinst', 'lintian-overrides', '{one-service,licences}/*'], {
     cwd: SCRIPT_DIR,
   }).sort();
-  const recipe = createHash('sha256');
-  for (const name of scripts) recipe.update(`${name}\0`).update(readFileSync(join(SCRIPT_DIR, name)));
-  const scriptParameters = options.commit !== undefined && { scriptsSha256: recipe.digest('hex') };
+  const scriptsHash = createHash('sha256');
+  for (const name of scripts) scriptsHash.update(`${name}\0`).update(readFileSync(join(SCRIPT_DIR, name)));
+  const scriptParameters = options.commit !== undefined && { scriptsSha256: scriptsHash.digest('hex') };
   const tools = toolVersions('npm', 'c++', 'ld', 'dpkg-deb');
   return {
     kind: 'debian-package',
@@ -71,7 +71,7 @@ function describeBuild(options: PackageOptions, source: Source): Build {
 }
 
 /** Returns the package's path. An existing package is reused if the working tree is clean and its provenance matches. */
-export function debianPackage(options: PackageOptions = {}): string {
+export function ensureDebianPackage(options: PackageOptions = {}): string {
   const source = resolveSource(options);
   const file = packagePath(options, source);
   const files = [file, sbomPath(file)];
@@ -139,5 +139,5 @@ function populateTree(tree: string, sources: string, source: Source, isEarlierCo
   const launcher = readScript('sealgate.sh').replaceAll('@NODE@', `node-linux-${process.arch}`);
   writeTreeFile(tree, 'usr/bin/sealgate', launcher, 0o755);
   writeTreeFile(tree, 'etc/sealgate/sealgate.yaml', readScript('sealgate.yaml'));
-  writeControl(tree, { scripts: scriptDir, version: source.version, architecture: architecture() });
+  writeControl(tree, { scripts: scriptDir, version: source.version, architecture: getArchitecture() });
 }

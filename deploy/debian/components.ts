@@ -6,8 +6,8 @@ import { embeddedComponents } from './embedded-components.ts';
 import { readLicenceText } from './licences.ts';
 import { type Lockfile, packageLicence, packageName, readLockfile, resolveDependencies } from './lockfile.ts';
 
-const PACKAGE = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
-const PACKAGE_FOLDER = `node_modules/${PACKAGE}(?:/node_modules/${PACKAGE})*`;
+const PACKAGE_NAME_PATTERN = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
+const PACKAGE_FOLDER_PATTERN = `node_modules/${PACKAGE_NAME_PATTERN}(?:/node_modules/${PACKAGE_NAME_PATTERN})*`;
 
 /** Lists the packages on disk, regardless of what the lockfile says. */
 export function packageFolders(root: string, subfolder = ''): string[] {
@@ -18,10 +18,10 @@ export function packageFolders(root: string, subfolder = ''): string[] {
 }
 
 /** rolldown writes each module's path above its code, and adds some runtime code of its own. */
-function bundledIntoProgram(program: string): string[] {
+function listProgramBundledPackages(program: string): string[] {
   const files = globSync('dist/**/*.js', { cwd: program });
   if (files.length === 0) return [];
-  const marker = new RegExp(`^//(?:#region)? (${PACKAGE_FOLDER})/`, 'gm');
+  const marker = new RegExp(`^//(?:#region)? (${PACKAGE_FOLDER_PATTERN})/`, 'gm');
   const folders = files.flatMap((file) =>
     [...readFileSync(join(program, file), 'utf8').matchAll(marker)].map(([, folder]) => folder!),
   );
@@ -30,7 +30,7 @@ function bundledIntoProgram(program: string): string[] {
 }
 
 /** Vite lists the bundled packages. It also adds runtime code of its own, and of rolldown if it uses that. */
-function bundledIntoAdminUi(program: string, lockfile: Lockfile): string[] {
+function listAdminUiBundledPackages(program: string, lockfile: Lockfile): string[] {
   const list = readFileSync(join(program, 'admin-ui/dist/licenses.md'), 'utf8');
   const folders = [...list.matchAll(/^## (\S+) - (\d\S*)/gm)].map(([, name, version]) => {
     const match = Object.keys(lockfile).find(
@@ -43,12 +43,14 @@ function bundledIntoAdminUi(program: string, lockfile: Lockfile): string[] {
   return [...folders, ...['node_modules/vite', 'node_modules/rolldown'].filter((folder) => lockfile[folder])];
 }
 
-const ROOTS = 'node/admin/features/pki/public-roots/snapshot.json';
+const ROOTS_SNAPSHOT_PATH = 'node/admin/features/pki/public-roots/snapshot.json';
 
 /** The snapshot of public roots, which is bundled into `dist/`. Earlier releases have none. */
 function publicRoots(sources: string): ThirdPartyPart[] {
-  if (!existsSync(join(sources, ROOTS))) return [];
-  const { version, licence, notice, source } = JSON.parse(readFileSync(join(sources, ROOTS), 'utf8'));
+  if (!existsSync(join(sources, ROOTS_SNAPSHOT_PATH))) return [];
+  const { version, licence, notice, source } = JSON.parse(
+    readFileSync(join(sources, ROOTS_SNAPSHOT_PATH), 'utf8'),
+  );
   const purl = `pkg:generic/nss-certdata@${version}`;
   const text = `The root certificates from ${source}\n\n${notice}\nSee also /usr/share/common-licenses/MPL-2.0.`;
   return [
@@ -116,8 +118,10 @@ export function findComponents(
   const direct = [
     ...roots.map(({ ref }) => ref),
     ...resolveDependencies(lockfile, '', program).map(toRef),
-    ...[...new Set(bundledIntoProgram(program))].map((folder) => add(sources, folder, 'dist', [])),
-    ...bundledIntoAdminUi(program, lockfile).map((folder) => add(sources, folder, 'admin-ui/dist', [])),
+    ...[...new Set(listProgramBundledPackages(program))].map((folder) => add(sources, folder, 'dist', [])),
+    ...listAdminUiBundledPackages(program, lockfile).map((folder) =>
+      add(sources, folder, 'admin-ui/dist', []),
+    ),
   ];
   return {
     parts: [...parts.values()].sort((a, b) => (a.ref < b.ref ? -1 : 1)),

@@ -34,10 +34,10 @@ function libraryDependencies(tree: string): string {
 
 /** Must run last, because it describes the whole tree. */
 export function writeControl(tree: string, { scripts, version, architecture }: Control): void {
-  const script = (name: string): string => readFileSync(join(scripts, name), 'utf8');
+  const readScript = (name: string): string => readFileSync(join(scripts, name), 'utf8');
   const files = listFiles(tree);
   const conffiles = files.filter((path) => path.startsWith('etc/'));
-  const program = createHash('sha256').update(script('postinst'));
+  const programHasher = createHash('sha256').update(readScript('postinst'));
   let kilobytes = 0;
   let sums = '';
   const addFile = (path: string, content: Buffer): void => {
@@ -47,9 +47,9 @@ export function writeControl(tree: string, { scripts, version, architecture }: C
   for (const path of files) {
     const content = readFileSync(join(tree, path));
     addFile(path, content);
-    if (!NON_PROGRAM_FILES.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
+    if (!NON_PROGRAM_FILES.test(path)) programHasher.update(`${path}\0${content.length}\0`).update(content);
   }
-  const programHash = program.digest('hex'); // Compared by preinst.
+  const programHash = programHasher.digest('hex'); // Compared by preinst.
   writeTreeFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
   addFile('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
   const control = `Package: sealgate

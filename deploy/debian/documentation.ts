@@ -6,7 +6,7 @@ import { buildSbom, formatSbom, SBOM_PATH } from './bill-of-materials.ts';
 import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
 import { findComponents } from './components.ts';
 import { checkLicences, copyrightText } from './licences.ts';
-import { manualPage } from './manual-page.ts';
+import { renderManualPage } from './manual-page.ts';
 import type { Source } from './source.ts';
 import { listFiles, writeTreeFile } from './tree.ts';
 
@@ -71,7 +71,7 @@ export function writeDocumentation(tree: string, sources: string, source: Source
 
 /** These describe the current checkout's commands, so the package of an earlier commit omits them. */
 export function writeCommandDocumentation(tree: string, source: Source): void {
-  writeTreeFile(tree, 'usr/share/man/man1/sealgate.1.gz', gzip(manualPage(source)));
+  writeTreeFile(tree, 'usr/share/man/man1/sealgate.1.gz', gzip(renderManualPage(source)));
   writeTreeFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());
   writeTreeFile(tree, 'usr/share/zsh/vendor-completions/_sealgate', zshCompletion());
   writeTreeFile(tree, 'usr/share/fish/vendor_completions.d/sealgate.fish', fishCompletion());

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ThirdPartyPart } from './bill-of-materials.ts';
 
 /** These only require that their text is distributed with the software. */
-const PERMISSIVE =
+const PERMISSIVE_LICENCES =
   `0BSD Apache-2.0 BlueOak-1.0.0 BSD-2-Clause BSD-3-Clause ISC MIT MIT-0 MIT-Modern-Variant OFL-1.1 Unicode-3.0 Zlib
   blessing LicenseRef-public-domain LicenseRef-RSA-Cryptoki`.split(/\s+/);
 
@@ -12,7 +12,7 @@ const PERMISSIVE =
  * Copyleft licences are allowed case by case. Each of these packages is shipped unmodified in its own folder, where it
  * can be replaced.
  */
-const COPYLEFT: Readonly<Record<string, string>> = {
+const COPYLEFT_EXCEPTIONS: Readonly<Record<string, string>> = {
   openpgp: 'LGPL-3.0+',
   'mx-connect': 'EUPL-1.1+',
   'ical.js': 'MPL-2.0',
@@ -23,12 +23,12 @@ type Licensed = Pick<ThirdPartyPart, 'name' | 'licence' | 'text' | 'paths'>;
 function isAllowed({ name, licence, paths }: Licensed): boolean {
   // Data rather than code. Its notice names the source, and `sealgate roots update` replaces it.
   if (name === 'nss-certdata') return licence === 'MPL-2.0';
-  if (COPYLEFT[name] === licence) return paths.every((path) => path.startsWith('node_modules/'));
+  if (COPYLEFT_EXCEPTIONS[name] === licence) return paths.every((path) => path.startsWith('node_modules/'));
   const expression = licence.replace(/^\(([^()]*)\)$/, '$1');
   if (/[()]/.test(expression)) return false;
   return expression
     .split(' OR ')
-    .some((choice) => choice.split(' AND ').every((id) => PERMISSIVE.includes(id)));
+    .some((choice) => choice.split(' AND ').every((id) => PERMISSIVE_LICENCES.includes(id)));
 }
 
 /** Throws an error that lists every component whose licence is unknown, not allowed, or lacks its text. */

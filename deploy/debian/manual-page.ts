@@ -43,7 +43,7 @@ function commandEntry([name, command]: readonly [string, Command]): string {
   ].join('\n');
 }
 
-export function manualPage({ seconds, version }: Pick<Source, 'seconds' | 'version'>): string {
+export function renderManualPage({ seconds, version }: Pick<Source, 'seconds' | 'version'>): string {
   const day = new Date(seconds * 1000).toISOString().slice(0, 10);
   const topics = Map.groupBy(COMMANDS, ([name]) => name.split(' ')[0]!);
   const sections = [...topics.keys()]

@@ -18,13 +18,13 @@ import { neededPackages, readLockfile } from './lockfile.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
-const NODE = `node-linux-${process.arch}`;
+const NODE_PACKAGE = `node-linux-${process.arch}`;
 
 /** Relative to `node_modules`. */
-const EXCLUDED = [
+const EXCLUDED_PATTERNS = [
   '.*', // npm's links to executables, and its metadata.
   '**/node_modules/.bin',
-  `${NODE}/{include,share}`,
+  `${NODE_PACKAGE}/{include,share}`,
   // Upstream development files.
   '**/.{eslintrc*,npmignore,git*}',
   '{@fastify/*,fastify,pino}/{test,integration,index.html}',
@@ -84,15 +84,15 @@ function compileAndPrune(sources: string, program: string): void {
     copyFileSync(ADDON, join(program, 'addon.mts')); // It resolves the package relative to its own location.
     const build = "(await import('./addon.mts')).buildAddon()";
     const file = join(modules, 'pkcs11js/build/Release/pkcs11.node');
-    runTool(program, join(modules, NODE, 'bin/node'), '--input-type=module', '--eval', build);
+    runTool(program, join(modules, NODE_PACKAGE, 'bin/node'), '--input-type=module', '--eval', build);
     runTool(program, 'strip', '--strip-unneeded', file);
     remove(join(program, 'addon.mts'));
   }
   const needed = neededPackages(lockfile, program);
   for (const folder of packageFolders(program)) if (!needed.has(folder)) remove(join(program, folder));
-  for (const path of globSync(EXCLUDED, { cwd: modules })) remove(join(modules, path));
+  for (const path of globSync(EXCLUDED_PATTERNS, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));
-  const executables = ['-type', 'f', '-perm', '/111', '!', '-path', `./${NODE}/bin/node`];
+  const executables = ['-type', 'f', '-perm', '/111', '!', '-path', `./${NODE_PACKAGE}/bin/node`];
   runTool(modules, 'find', '.', ...executables, '-exec', 'chmod', 'a-x', '{}', '+');
 }

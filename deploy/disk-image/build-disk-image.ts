@@ -8,12 +8,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { formatSbom, readInstalledSbom, withDebianPackages } from '../debian/bill-of-materials.ts';
-import { debianPackage } from '../debian/build-package.ts';
+import { ensureDebianPackage } from '../debian/build-package.ts';
 import { sha256File, toolVersions, writeProvenance } from '../debian/provenance.ts';
 import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
 import { resolveSource } from '../debian/source.ts';
 import { writeTreeFile } from '../debian/tree.ts';
-import { debianBase } from './debian-base.ts';
+import { ensureDebianBase } from './debian-base.ts';
 import { deriveIdentifiers } from './identifiers.ts';
 import { buildRootTree } from './root-tree.ts';
 import { writeDisk } from './write-disk.ts';
@@ -47,9 +47,9 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   for (const folder of [CACHE, out]) mkdirSync(folder, { recursive: true });
   const source = resolveSource();
   const { seconds } = source;
-  const deb = resolve(options.package ?? debianPackage({ quick: options.quick }));
+  const deb = resolve(options.package ?? ensureDebianPackage({ quick: options.quick }));
   const version = runTool(ROOT, 'dpkg-deb', '--field', deb, 'Version').trim();
-  const base = debianBase(CACHE);
+  const base = ensureDebianBase(CACHE);
   const identifiers = deriveIdentifiers(`${source.commit} ${sha256File(deb)} ${sha256File(base)}`);
   const image = join(out, `sealgate_${version}_amd64.raw`);
   const scratch = mkdtempSync(join(out, 'scratch-'));

@@ -49,7 +49,7 @@ const PACKAGES = [
 /** Files that are randomly generated or copied from the build machine. mmdebstrap(1) removes the others. */
 const BUILD_SPECIFIC_FILES = ['etc/ssh/ssh_host_*', 'etc/hostname', 'etc/resolv.conf', 'etc/.resolv.conf.*'];
 
-export function debianBase(folder: string): string {
+export function ensureDebianBase(folder: string): string {
   const args = [
     '--variant=minbase',
     '--mode=root',

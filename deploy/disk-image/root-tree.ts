@@ -20,7 +20,7 @@ import type { Identifiers } from './identifiers.ts';
 
 const SCRIPT_DIR = fileURLToPath(new URL('./', import.meta.url));
 const KERNEL_OPTIONS = 'console=ttyS0,115200 console=tty0 loglevel=3';
-const ENABLED = [
+const ENABLED_UNITS = [
   'systemd-networkd',
   'systemd-resolved',
   'systemd-timesyncd',
@@ -35,7 +35,7 @@ web:
   tls: own-ca
 `;
 /** Backups and caches left by the installation. */
-const EXCLUDED = [
+const EXCLUDED_PATTERNS = [
   'tmp/*',
   'run/*',
   'var/lib/dpkg/*-old',
@@ -101,7 +101,7 @@ export async function buildRootTree(
 
   installFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
   await installConsole(tree);
-  runInTree('systemctl', '--quiet', 'enable', ...ENABLED);
+  runInTree('systemctl', '--quiet', 'enable', ...ENABLED_UNITS);
   runInTree('systemctl', '--quiet', 'disable', 'etcd');
   runInTree('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
   // This generator would also expose SSH to the hypervisor.
@@ -116,5 +116,6 @@ export async function buildRootTree(
       cpSync(join(tree, 'usr/lib/grub', platform, name), join(tree, 'boot/grub', platform, name));
   writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // Makes future GRUB updates install themselves on the disk.
   mkdirSync(join(tree, 'boot/efi'), { recursive: true });
-  for (const path of globSync(EXCLUDED, { cwd: tree })) rmSync(join(tree, path), { recursive: true });
+  for (const path of globSync(EXCLUDED_PATTERNS, { cwd: tree }))
+    rmSync(join(tree, path), { recursive: true });
 }

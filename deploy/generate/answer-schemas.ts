@@ -7,7 +7,7 @@ import ts from 'typescript';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { COMPONENTS, type ResponseSchemas } from '#node/admin/server/rest/openapi-document.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
-import { wireSchemas } from './wire-schemas.ts';
+import { createWireSchemas } from './wire-schemas.ts';
 
 const ROUTER_FILE = 'node/admin/server/admin-router.ts';
 const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description, so a changed field is a changed line.
@@ -20,8 +20,8 @@ function buildSchemas(): ResponseSchemas {
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, process.cwd());
   const program = ts.createProgram([ROUTER_FILE], options);
   const checker = program.getTypeChecker();
-  const own = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
-  const { toSchema, components } = wireSchemas(checker, own);
+  const sourceFiles = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
+  const { toSchema, components } = createWireSchemas(checker, sourceFiles);
   const exported = checker.getSymbolAtLocation(program.getSourceFile(ROUTER_FILE)!)!;
   const router = checker.getTypeOfSymbol(checker.tryGetMemberInModuleExports('adminRouter', exported)!);
   const responseType = (name: string): ts.Type =>

@@ -4,7 +4,7 @@ import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.
 import { procedureArea } from '#node/admin/server/api/access-rules.ts';
 import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
 
-const mayCall = (procedure: string, role: Role, organisation: string | null = null): boolean =>
+const canCall = (procedure: string, role: Role, organisation: string | null = null): boolean =>
   ACCESS_RULES.allowedProcedures({ roles: [role], organisation }).has(procedure);
 
 export function generateRoleMatrix(): string {
@@ -16,11 +16,11 @@ export function generateRoleMatrix(): string {
     'exposes',
   ];
   const code = (name: string | null | undefined): string => (name ? `\`${name}\`` : '');
-  const mark = (may: boolean): string => (may ? 'x' : '');
+  const mark = (isAllowed: boolean): string => (isAllowed ? 'x' : '');
   const rows = ADMIN_PROCEDURES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((procedure) => [
     `\`${procedure.name}\``,
-    ...ROLES.map((role) => mark(mayCall(procedure.name, role))),
-    mark(mayCall(procedure.name, 'administrator', 'any')),
+    ...ROLES.map((role) => mark(canCall(procedure.name, role))),
+    mark(canCall(procedure.name, 'administrator', 'any')),
     procedure.access === 'public' ? 'before sign-in' : code(procedureArea(procedure)),
     code(exposedAction(procedure)),
   ]);

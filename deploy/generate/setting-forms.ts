@@ -1,4 +1,4 @@
-/** What the admin UI needs to draw forms for the declared settings. It cannot import the declarations themselves. */
+/** Generates the admin UI's form metadata for the declared settings, since the UI cannot import their declarations. */
 import type { z } from 'zod';
 import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import type { DeclaredSetting } from '#domain/kernel/setting.ts';

@@ -1,4 +1,4 @@
-/** The tables of who may change which setting. */
+/** Generates the tables of which role may change which setting. */
 import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import type { DeclaredSetting } from '#domain/kernel/setting.ts';
 import { SETTING_SECTIONS } from '#node/admin/apply/setting-sections.ts';
@@ -22,7 +22,12 @@ function fileSettingRow(name: string): string[] {
   return [code(name), `${managingRole(name)} operator`, sharing, isHarmless(name) ? 'no' : 'yes'];
 }
 
-function logSettingRows({ name, schema, zero, admin: { change } }: DeclaredSetting<unknown>): string[][] {
+function logSettingRows({
+  name,
+  schema,
+  zero: defaultValue,
+  admin: { change },
+}: DeclaredSetting<unknown>): string[][] {
   const procedure = ADMIN_PROCEDURES.find((candidate) => candidate.name === change?.name);
   if (!change || !procedure) return [];
   const roles = [allowedRoles(procedure)].flat().map((role) => role.replace('ca-', 'CA-').replace('-', ' '));
@@ -33,7 +38,7 @@ function logSettingRows({ name, schema, zero, admin: { change } }: DeclaredSetti
     [
       code(change.name),
       hasSection ? code(name) : '',
-      schema.def.type === 'boolean' ? (zero ? 'on' : 'off') : '',
+      schema.def.type === 'boolean' ? (defaultValue ? 'on' : 'off') : '',
       roles.join(', ') || 'administrator',
       change.exposes ? guarded : 'no',
     ],

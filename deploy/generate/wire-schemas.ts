@@ -27,7 +27,7 @@ interface Walk {
 }
 
 /** Only types declared in `files` become named components. */
-export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
+export function createWireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
   const walk: Walk = { checker, names: declaredNames(checker, files), named: new Map(), inside: [] };
   return {
     toSchema: (type, path) => valueSchema(walk, type, path),

@@ -7,8 +7,8 @@ import {
   parseEtcdVersion,
 } from '#consensus/etcd/version-rules.ts';
 import { type Finding, type Result, runCheck } from './findings.ts';
-import { type Sources, taggedVersions } from './sources.ts';
-import { compareWithNewest, newest } from './versions.ts';
+import { fetchTaggedVersions, type Sources } from './sources.ts';
+import { compareWithNewest, findNewest } from './versions.ts';
 
 async function checkInstalled(releases: Promise<string[]>): Promise<Result> {
   const version = parseEtcdVersion(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout ?? '');
@@ -16,20 +16,20 @@ async function checkInstalled(releases: Promise<string[]>): Promise<Result> {
   const rating = checkVersion(version);
   if (rating.verdict !== 'fine' && version.minor <= Math.max(...PATCH_RECOMMENDED.keys()))
     return { status: 'outdated', detail: rating.reason };
-  return compareWithNewest(formatEtcdVersion(version), newest(await releases, `3.${version.minor}`));
+  return compareWithNewest(formatEtcdVersion(version), findNewest(await releases, `3.${version.minor}`));
 }
 
 export function checkEtcd(sources: Sources): Promise<Finding[]> {
-  const releases = taggedVersions(sources, 'etcd-io/etcd');
+  const releases = fetchTaggedVersions(sources, 'etcd-io/etcd');
   const recommended = [...PATCH_RECOMMENDED].map(([minor, patch]) =>
     runCheck(`recommended for 3.${minor}`, async () =>
-      compareWithNewest(`3.${minor}.${patch}`, newest(await releases, `3.${minor}`)),
+      compareWithNewest(`3.${minor}.${patch}`, findNewest(await releases, `3.${minor}`)),
     ),
   );
   const newestLine = runCheck('newest known line', async () =>
     compareWithNewest(
       `3.${Math.max(...PATCH_RECOMMENDED.keys())}`,
-      newest(await releases).replace(/\.\d+$/, ''),
+      findNewest(await releases).replace(/\.\d+$/, ''),
     ),
   );
   return Promise.all([

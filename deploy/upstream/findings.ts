@@ -1,4 +1,5 @@
 /** The results of `npm run upstream`. */
+/** `held`: deliberately pinned below the latest release. */
 export type Status = 'current' | 'held' | 'outdated' | 'passed' | 'failed' | 'not checked';
 
 export interface Result {

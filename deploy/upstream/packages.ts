@@ -5,8 +5,8 @@ import { packageName, readLockfile } from '../debian/lockfile.ts';
 import { type Finding, type Result, runCheck } from './findings.ts';
 import { HELD_PACKAGES } from './held-packages.ts';
 import { RUNTIME_PACKAGES } from './runtime.ts';
-import { npm, publishedVersions, type Sources } from './sources.ts';
-import { compareWithNewest, isInLine, newest } from './versions.ts';
+import { fetchPublishedVersions, runNpm, type Sources } from './sources.ts';
+import { compareWithNewest, findNewest, isInLine } from './versions.ts';
 
 const MANIFESTS = ['package.json', 'admin-ui/package.json'];
 
@@ -19,10 +19,10 @@ function directDependencies(manifest: string): [string, string][] {
 
 async function checkDirect(sources: Sources, name: string, specifier: string): Promise<Result> {
   const [, publishedName = name, pinned = specifier] = /^npm:(.+)@(.+)$/.exec(specifier) ?? [];
-  const { versions, latest } = await publishedVersions(sources, publishedName);
+  const { versions, latest } = await fetchPublishedVersions(sources, publishedName);
   const hold = HELD_PACKAGES[name];
   if (!hold || !isInLine(pinned, hold.line) || pinned === latest) return compareWithNewest(pinned, latest);
-  const withinLine = compareWithNewest(pinned, newest(versions, hold.line));
+  const withinLine = compareWithNewest(pinned, findNewest(versions, hold.line));
   if (withinLine.status !== 'current') return withinLine;
   return { status: 'held', detail: `${pinned}, not ${latest}: ${hold.reason}` };
 }
@@ -36,7 +36,7 @@ function lockedPackages(project: string): Set<string> {
 async function checkIndirect(sources: Sources): Promise<Result> {
   const copy = join(sources.scratch, 'project');
   for (const file of [...MANIFESTS, 'package-lock.json', '.npmrc']) cpSync(file, join(copy, file));
-  await npm(sources, 'update', `--prefix=${copy}`, '--package-lock-only');
+  await runNpm(sources, 'update', `--prefix=${copy}`, '--package-lock-only');
   const replaced = lockedPackages('.').difference(lockedPackages(copy));
   return replaced.size === 0
     ? { status: 'current', detail: 'the newest that their dependents allow' }

@@ -1,18 +1,18 @@
 /** Compares the shipped lists of public roots with the releases of NSS. */
 import { readFileSync } from 'node:fs';
 import { type Finding, runCheck } from './findings.ts';
-import { type Sources, taggedVersions } from './sources.ts';
-import { compareWithNewest, newest } from './versions.ts';
+import { fetchTaggedVersions, type Sources } from './sources.ts';
+import { compareWithNewest, findNewest } from './versions.ts';
 
 const FOLDER = 'node/admin/features/pki/public-roots';
 const SNAPSHOTS = { 'S/MIME': 'snapshot.json', TLS: 'tls-snapshot.json' };
 
 export function checkRoots(sources: Sources): Promise<Finding[]> {
-  const releases = taggedVersions(sources, 'mozilla/nss');
+  const releases = fetchTaggedVersions(sources, 'mozilla/nss');
   return Promise.all(
     Object.entries(SNAPSHOTS).map(([purpose, file]) =>
       runCheck(`${purpose} roots from NSS`, async () => {
-        const available = newest(await releases);
+        const available = findNewest(await releases);
         return compareWithNewest(JSON.parse(readFileSync(`${FOLDER}/${file}`, 'utf8')).version, available);
       }),
     ),

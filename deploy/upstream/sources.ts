@@ -25,18 +25,18 @@ async function run(program: string, args: readonly string[]): Promise<string> {
 }
 
 /** Starts with an empty cache, because npm silently answers from its cache when the registry is down. */
-export function npm({ scratch }: Sources, ...args: string[]): Promise<string> {
+export function runNpm({ scratch }: Sources, ...args: string[]): Promise<string> {
   const retries = ['--fetch-retries=1', '--fetch-retry-mintimeout=100'];
   const quiet = ['--no-audit', '--no-fund', '--no-update-notifier', '--loglevel=error'];
   return run('npm', [...args, `--cache=${join(scratch, 'cache')}`, '--ignore-scripts', ...retries, ...quiet]);
 }
 
 /** `npm outdated` is no substitute: it skips packages that the registry does not know. */
-export async function publishedVersions(
+export async function fetchPublishedVersions(
   sources: Sources,
   name: string,
 ): Promise<{ versions: string[]; latest: string }> {
-  const output = await npm(sources, 'view', name, 'versions', 'dist-tags', '--json');
+  const output = await runNpm(sources, 'view', name, 'versions', 'dist-tags', '--json');
   const parsed = JSON.parse(output || '{}');
   const view = Array.isArray(parsed) ? parsed[0] : parsed;
   const latest = view?.['dist-tags']?.latest;
@@ -45,7 +45,7 @@ export async function publishedVersions(
 }
 
 /** The versions in tags such as `v3.6.1` and `NSS_3_131_1_RTM`. */
-export async function taggedVersions({ gitHost }: Sources, repository: string): Promise<string[]> {
+export async function fetchTaggedVersions({ gitHost }: Sources, repository: string): Promise<string[]> {
   const refs = await run('git', ['ls-remote', '--tags', '--refs', '--', `${gitHost}/${repository}`]);
   return [...refs.matchAll(/\trefs\/tags\/(?:v([\d.]+)|NSS_([\d_]+)_RTM)$/gm)].map(
     ([, dotted, nss]) => dotted ?? nss!.replaceAll('_', '.'),

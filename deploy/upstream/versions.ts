@@ -8,7 +8,7 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 export const isInLine = (version: string, line: string): boolean => `${version}.`.startsWith(`${line}.`);
 
 /** Throws if there is no stable release. */
-export function newest(versions: readonly string[], line?: string): string {
+export function findNewest(versions: readonly string[], line?: string): string {
   const version = versions
     .filter((candidate) => STABLE.test(candidate) && (line === undefined || isInLine(candidate, line)))
     .sort(compare)

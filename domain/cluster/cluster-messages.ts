@@ -85,6 +85,7 @@ export type ClusterEvent = Timed<
       founder: string;
       authorities: NodeCas;
     }
+  /** The cluster uses an external etcd. */
   | { type: 'ExternalEngineChosen' }
   | ({ type: 'GatewayAdmitted'; role: GatewayRole } & MemberDetails)
   | ({ type: 'WitnessAdmitted' } & MemberDetails)

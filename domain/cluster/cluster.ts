@@ -256,9 +256,13 @@ function startGeneration(
   return accept(
     { type: 'GenerationStarted', generation: command.generation, from, dead, authorities, at },
     ...toRoleEvents(roles, at),
-    ...dropped.map(({ node, role }): ClusterEvent => {
-      return { type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved', node, at };
-    }),
+    ...dropped.map(
+      ({ node, role }): ClusterEvent => ({
+        type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved',
+        node,
+        at,
+      }),
+    ),
   );
 }
 

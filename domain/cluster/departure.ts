@@ -32,6 +32,7 @@ export type DepartureCommand = Timed<
       node: string;
       /** The `at` of the departure. */
       begun: Instant;
+      /** The reason for the failure, as a sentence. */
       why: string;
     }
 >;

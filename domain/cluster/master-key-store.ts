@@ -45,6 +45,7 @@ export interface KeyStoreState {
 }
 
 export type KeyStoreCommand = Timed<
+  /** Publishes a gateway's token. */
   | ({ type: 'TellToken' } & GatewayToken)
   | {
       type: 'BeginKeyMove';
@@ -56,6 +57,7 @@ export type KeyStoreCommand = Timed<
 >;
 
 export type KeyStoreEvent = Timed<
+  /** A gateway published its token. */
   | ({ type: 'GatewayTokenTold' } & GatewayToken)
   | ({ type: 'ClusterKeyMoveBegun' } & KeyMove)
   | ({ type: 'ClusterKeyMoved' } & KeyMove)

@@ -20,6 +20,7 @@ type RoleChanged = Timed<{ type: 'GatewayRoleChanged'; node: string; role: Gatew
 interface SwitchingCluster {
   readonly members: readonly { readonly node: string; readonly role: GatewayRole }[];
   readonly renewal: object | null;
+  /** The CA keys may be compromised, so a renewal is due. */
   readonly authoritiesAreKnown: boolean;
 }
 

@@ -11,7 +11,7 @@ import { accept, type Decider, type Timed } from './decider.ts';
 export const LOG_FORMAT_STREAM = 'log-format';
 
 /** A form is `Kind` for schema 1, `Kind:2` for schema 2. */
-const forms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
+const parseForms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /**
  * [0]: the first events, including the cluster's own.
@@ -22,7 +22,7 @@ const forms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
  * [4]: the events added since.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
-  forms(
+  parseForms(
     'AuthorityCreated CertificateDistrusted CertificateImported CertificateIssued CertificateRevoked ' +
       'CertificateTrusted ClusterFormed ClusterKeyRotated CrlIssued DivergenceFound GatewayAdmitted ' +
       'GatewayRemoved GatewayRoleChanged GenerationStarted KeyGenerated KeyImported KeyRetired KeyRevoked ' +
@@ -35,14 +35,14 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'RuleBookDraftDiscarded RuleBookDraftSaved RuleBookPublished SerialRevoked TrustAnchorAdded ' +
       'TrustAnchorRemoved WitnessAdmitted WitnessRemoved ',
   ),
-  forms(
+  parseForms(
     'ExternalEngineChosen LogFormatRaised NodeAuthoritiesAdvanced NodeAuthoritiesAnnounced NodeAuthoritiesTaken ' +
       'PdfAccountUnlocked PdfAddressCleared PdfAddressFailed PdfInvitationAccepted PdfInvitationExpired ' +
       'PdfLanguageSet PdfLoginAttempted PdfLoginSucceeded PdfNoticeAsked PdfNoticeSent PdfPartnerInvited ' +
       'PdfPartnerReminded PdfPasswordHandedOver PdfPasswordSet PdfPasswordShown PdfPasswordVoided ' +
       'PdfPolicySet PdfReplySent PdfTemplateRemoved PdfTemplateSet ',
   ),
-  forms(
+  parseForms(
     'ApiRequestBegun ApiRequestEnded ApiTokenMade ApiTokenRevoked ApprovalAsked ApprovalDeclined ' +
       'ApprovalGiven ApprovalUsed ConsentDemanded ClusterKeyMoveBegun ClusterKeyMoved GatewayTokenTold ' +
       'AuthorityCreated:2 AuthorityKeyLent AuthorityKeyRemoved BackupBegun BackupEnded BackupPlanSet ' +
@@ -82,7 +82,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'WebmailSecondStepRemoved WebmailServerAdded WebmailServerRemoved WebmailLetterRecalled ' +
       'WebmailPartnerTold WebmailRecallAnswered WebmailSenderTold ',
   ),
-  forms(
+  parseForms(
     'OfflineChangesMerged PdfPasswordSet:2 ' +
       'RuleBookDraftSaved:4 RuleBookPublished:4 RuleBookDraftSaved:5 RuleBookPublished:5 ' +
       'DiscoveryConfigured DomainKeyPublished DomainKeyPublicationWithdrawn DomainKeyDiscovered DomainKeyUpdated ' +
@@ -116,7 +116,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'SettingsSharingEnabled SharedSettingsChanged SharedSettingsRolledBack ' +
       'WebmailAccountDiscarded WebmailAccountSuperseded ',
   ),
-  forms('RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 '),
+  parseForms('RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 '),
 ];
 
 /** The newest format. This version reads it and all earlier ones. */

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { isSameJson } from './canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from './decider.ts';
 
-/** A procedure of the admin API. The access rules mean what node/admin/server/api/procedure-meta.ts says, which checks their names. */
+/** An admin API procedure. node/admin/server/api/procedure-meta.ts defines and checks the access rules. */
 interface SettingProcedure {
   /** `topic.procedure` */
   readonly name: `${string}.${string}`;
@@ -57,7 +57,7 @@ interface Declaration<Name, Field, Schema extends z.ZodType, Refusal, Facts, Adm
   readonly admin: Admin;
   /** Gives equivalent values one form, so that a change without effect records nothing. */
   normalise?(value: z.output<Schema>): NoInfer<z.output<Schema>>;
-  /** Why a value that matches the schema is refused, or null. The caller passes `facts` in the command. */
+  /** Why a value that matches the schema is rejected, or null. The caller passes `facts` in the command. */
   refusal?(value: z.output<Schema>, facts: Facts): Refusal | null;
   /** The value as the event has it, if that differs. */
   store?(value: z.output<Schema>): unknown;

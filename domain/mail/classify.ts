@@ -58,6 +58,7 @@ export interface ParticipantFacts {
   readonly sender: { readonly isInternal: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
   readonly publicSigners?: PublicSigners;
+  /** The sender's user attributes. */
   readonly senderPerson: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: Marks;
@@ -68,7 +69,9 @@ export interface ParticipantFacts {
     readonly ruleSet: { readonly organisation: string };
     readonly isSenderInOtherOrganisation?: boolean;
     readonly senderPerson?: UserFacts;
+    /** The recipient's user attributes. */
     readonly person: UserFacts;
+    /** The recipient is in another organisation on this cluster, so the message is received again. */
     readonly comesBack?: boolean;
     readonly keySearch: Reason;
     readonly form?: MailForm | undefined;
@@ -91,9 +94,9 @@ export function classifyMessage(
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const wordsGiven = acceptsCommands ? properties.commandCandidates : [];
-  const hasAbsent = participants.recipients.some(({ absent }) => absent);
+  const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   const addressed = new Set(
-    hasAbsent ? participants.recipients.map(({ address }) => addressKey(address)) : [],
+    hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
   );
   return {
     ...mail,
@@ -114,14 +117,17 @@ function mailFacts(
   commands: Pick<MailFacts, 'commands' | 'inferredCommands'>,
 ): MailFacts {
   const { session, envelope } = mail.header;
-  const root = detectProtection(mail.octets, mail.entity);
-  const outside = session.zone === 'outside';
-  const encryption = outside ? null : detectWholeEncryption(mail.octets, mail.entity);
+  const rootProtection = detectProtection(mail.octets, mail.entity);
+  const isFromOutside = session.zone === 'outside';
+  const encryption = isFromOutside ? null : detectWholeEncryption(mail.octets, mail.entity);
   const isClearSigned =
-    !outside && root?.kind === 'inline-signed' && isWhollyClearSigned(mail.octets, mail.entity);
-  const isLabelledEncrypted = !outside && root?.kind === 'encrypted';
-  const isOpenPgpMessage = encryption === 'openpgp' || (isLabelledEncrypted && root.technology === 'openpgp');
-  const unproven = { name: '', type: mail.entity.contentType.value, isOpaque: true };
+    !isFromOutside &&
+    rootProtection?.kind === 'inline-signed' &&
+    isWhollyClearSigned(mail.octets, mail.entity);
+  const isLabelledEncrypted = !isFromOutside && rootProtection?.kind === 'encrypted';
+  const isOpenPgpMessage =
+    encryption === 'openpgp' || (isLabelledEncrypted && rootProtection.technology === 'openpgp');
+  const opaqueAttachment = { name: '', type: mail.entity.contentType.value, isOpaque: true };
   return {
     zone: session.zone,
     listener: session.listener,
@@ -139,17 +145,19 @@ function mailFacts(
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
     attachments:
-      isLabelledEncrypted && !encryption ? [...properties.attachments, unproven] : properties.attachments,
+      isLabelledEncrypted && !encryption
+        ? [...properties.attachments, opaqueAttachment]
+        : properties.attachments,
     ...(properties.filesBytes > 0 && { filesBytes: properties.filesBytes }),
     priority: properties.priority,
     sensitivity: properties.sensitivity,
     labels: sensitivityLabels(mail.entity.header),
-    isEncrypted: outside ? properties.isEncrypted : encryption !== null,
-    isSigned: root?.kind === 'signed' || (outside ? properties.isSigned : isClearSigned),
+    isEncrypted: isFromOutside ? properties.isEncrypted : encryption !== null,
+    isSigned: rootProtection?.kind === 'signed' || (isFromOutside ? properties.isSigned : isClearSigned),
     ...(isOpenPgpMessage && { isOpenPgpMessage }),
     isCalendar: properties.isCalendar,
-    ...(!outside && conversationFacts(participants.conversationMarks ?? 0)),
-    isSealed: root !== null,
+    ...(!isFromOutside && conversationFacts(participants.conversationMarks ?? 0)),
+    isSealed: rootProtection !== null,
     ...commands,
     header: (name) =>
       fieldsNamed(mail.entity.header, name.toLowerCase()).map((field) => decodeEncodedWords(field.value)),

@@ -86,7 +86,7 @@ export function groupCopies(
         recipients: new Map(),
         encryptTo: new Set(),
         plannedFor: [],
-        ...(isExtra && { isExtraCopy: isExtra }),
+        ...(isExtra && { isExtraCopy: true }),
       };
       groups.set(key, group);
       const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);

@@ -2,6 +2,8 @@
  * Records administrators' manual actions on queued and quarantined messages. The actor and reason are in the event's
  * metadata.
  *
+ * In stored names, "held" means quarantined.
+ *
  * Streams `mail/<spoolId>` and `mail/to-<domain>`. The decider has no state: only the directory on disk shows whether a
  * message still exists.
  */
@@ -41,6 +43,7 @@ export type MessageAction =
 /** An action on all queued messages for recipients in a domain. */
 export type DomainQueueActed = Timed<{
   type: 'DomainQueueActed';
+  /** `stop` puts the messages on hold, and `giveBack` bounces them. */
   act: 'retry' | 'stop' | 'resume' | 'remove' | 'giveBack';
   /** `example.org`, or `.example.org` to include subdomains. */
   domain: string;

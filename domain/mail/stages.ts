@@ -49,6 +49,7 @@ export interface Version extends Conversions {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
+  /** The gateway decrypted or unwrapped the message. */
   readonly opened: boolean;
   /** The names (one word each) of the key files that were imported and removed from the message. */
   readonly takenOut?: readonly string[];
@@ -131,6 +132,7 @@ export interface QuarantinedRecipient {
  * gateway) to deliver one.
  */
 export interface PdfWait {
+  /** The reason for waiting. */
   readonly why: 'registration' | 'quorum' | 'messenger';
   /** The sender of the message, not the sender that the password is stored under. */
   readonly sender: string;

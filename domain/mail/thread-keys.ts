@@ -141,7 +141,7 @@ export const indexKey = (index: Buffer): string => `index:${index.toString('hex'
 const topicKey = (subject: string): string =>
   `topic:${subject.replace(REPLY_PREFIXES, '').replace(/\s/g, '')}`;
 
-/** The subject as it is, and without a note that the sender may have added to it. */
+/** The keys of the subject, with and without a note that the sender may have appended. */
 function parentTopicKeys(header: Header): string[] {
   const subject = untaggedSubject(header);
   const starts = [...subject.matchAll(NOTE_START)].slice(-NOTES_MAX);

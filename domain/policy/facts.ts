@@ -104,6 +104,7 @@ export interface MailFacts {
   readonly sender: string | null;
   /** The internal user on whose behalf the message is signed. If null, `whyNotOurs` gives the reason (domain/mail/author.ts). */
   readonly author: string | null;
+  /** Why the message has no internal author; empty if it has one. */
   readonly whyNotOurs: Reason;
   /** A mail system's delivery report, as opposed to an automatic reply or a receipt, which also have no envelope sender. */
   readonly isBounce: boolean;
@@ -211,7 +212,7 @@ export interface RecipientFacts {
   readonly senderIsOther?: boolean;
   /** Replaces the message's `senderPerson`, which is that of another recipient's organisation. */
   readonly senderPerson?: UserFacts;
-  /** Absent if the recipient is in no directory. */
+  /** The recipient's directory data. Absent if the recipient is in no directory. */
   readonly person?: UserFacts;
   /**
    * The address belongs to another organisation on this gateway. The message will re-enter the gateway, which decrypts

@@ -54,7 +54,7 @@ export function schemaProblems(
   if (second !== undefined) return problem(reason('problem.twoConditions', { first, second }));
   // The intended union member is the one that recognises this key.
   const intended = issue.errors.find(
-    (errors) => !errors.some((e) => e.code === 'unrecognized_keys' && e.path.length === 0),
+    (errors) => !errors.some((error) => error.code === 'unrecognized_keys' && error.path.length === 0),
   );
   if (!intended) return problem(reason('problem.unknownCondition', { name: first }));
   return intended.flatMap((inner) => schemaProblems(inner, input, path));

@@ -45,8 +45,8 @@ export function normaliseDn(name: string): string {
   if (!/[\\#]|\s[,=]|[,=]\s/.test(name) || !isDistinguishedName(name)) return name;
   return name
     .replace(/#'[01]*'B$/, '')
-    .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (match, run?: string, sign?: string) =>
-      run === undefined ? (sign ?? match) : decodeHexEscapes(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
+    .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (match, run?: string, separator?: string) =>
+      run === undefined ? (separator ?? match) : decodeHexEscapes(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
     );
 }
 

@@ -18,6 +18,7 @@ const DURATION_MS_MAX = 400 * DAY_MS;
 export interface Delegation {
   /** The absent user. */
   readonly address: string;
+  /** The delegate's address. */
   readonly deputy: string;
   readonly from: Instant;
   /** Exclusive. */

@@ -65,14 +65,14 @@ const GROUPS_MAX = 200;
 const REFERRAL_SERVERS_MAX = 50;
 const REASONS_MAX = 20; // Enough for an operator to read; the preview shows them all.
 
-const text = (charactersMax: number) =>
+const singleLineText = (charactersMax: number) =>
   z
     .string()
     .trim()
     .max(charactersMax)
     .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.singleLine);
 const listName = (defaultName: string) =>
-  text(60)
+  singleLineText(60)
     .min(1)
     .regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash)
     .default(defaultName);
@@ -90,7 +90,7 @@ export const referralServersSchema = z
   .default([]);
 
 const directoryFields = z.strictObject({
-  name: text(60).min(1),
+  name: singleLineText(60).min(1),
   /** Entra ID or Google Workspace. If absent, the directory is read by LDAP from `servers`. */
   cloud: cloudDirectorySchema.optional(),
   /** Domain controllers with the same entries. The first that responds is used. */
@@ -110,17 +110,17 @@ const directoryFields = z.strictObject({
   authority: z.string().max(100_000).nullable().default(null),
   /** Null for an anonymous bind. `password` is a sealed token that only the `keys` process can decrypt. */
   user: z
-    .strictObject({ dn: text(500).min(1), password: z.string().max(2000) })
+    .strictObject({ dn: singleLineText(500).min(1), password: z.string().max(2000) })
     .nullable()
     .default(null),
   /** The search base. If empty, the server's naming contexts are used. */
-  base: text(500).default(''),
+  base: singleLineText(500).default(''),
   /** An RFC 4515 filter, or one in the cloud provider's syntax. If empty, every entry with an email address. */
-  peopleFilter: text(1000).default(''),
+  peopleFilter: singleLineText(1000).default(''),
   /** The filter for groups. If empty, all groups. */
-  groupsFilter: text(1000).default(''),
+  groupsFilter: singleLineText(1000).default(''),
   /** Attributes to read in addition to the standard ones. */
-  columns: z.array(text(100).min(1)).max(100).default([]),
+  columns: z.array(singleLineText(100).min(1)).max(100).default([]),
   /** The lists that rules refer to. The directory takes over imported lists of the same names. */
   peopleList: listName('people'),
   groupsList: listName('groups'),
@@ -129,7 +129,7 @@ const directoryFields = z.strictObject({
   seats: z
     .strictObject({
       /** Direct and indirect members of these groups get a seat. If empty, every user read does. */
-      groups: z.array(text(200).min(1)).max(GROUPS_MAX).default([]),
+      groups: z.array(singleLineText(200).min(1)).max(GROUPS_MAX).default([]),
       /** Also manage the users that operators added earlier, who then lose their seat when they leave the directory. */
       takesOver: z.boolean().default(false),
     })
@@ -144,7 +144,7 @@ const directoryFields = z.strictObject({
   /** Synchronisation halts for an operator if more than this share of the users, the seats or a group would disappear. */
   vanishPercentMax: z.number().int().min(0).max(100).default(10),
   /** An alert is raised when the directory has been unreachable for this long. */
-  patienceHours: z.number().int().min(1).max(8760).default(72), // legacy name
+  patienceHours: z.number().int().min(1).max(8760).default(72),
 });
 
 /** The settings that need LDAP, with the values that they have for a cloud directory. */
@@ -177,8 +177,7 @@ export type DirectorySettings = z.infer<typeof directorySchema>;
 export interface HaltReason {
   /**
    * `rule`: a rule would no longer match anyone; `name` says which and why. `namesake`: a group's name is in use, and
-   * would gain
-   * members from a new group or from one of several with that name.
+   * would gain members from a new group or from one of several with that name.
    */
   readonly what: 'people' | 'seats' | 'certificates' | 'group' | 'rule' | 'namesake';
   readonly name: string;
@@ -200,11 +199,12 @@ export function describeHalt({ what, name, before, after }: HaltReason): string 
 
 export type DirectoryCondition =
   /**
+   * The directory is healthy.
    * `unwritten`: why certificates could not be published although reading succeeded. `doubts`: the number of group
    * members that could not be identified with certainty.
    */
   | { readonly kind: 'well'; readonly unwritten?: string; readonly doubts?: number }
-  /** The directory is unreachable. `since` is the time of the last successful read. */
+  /** The directory is unreachable. `since` is the time of the last successful read, and `why` is the error. */
   | { readonly kind: 'silent'; readonly since: Instant; readonly why: string }
   | { readonly kind: 'halted'; readonly reasons: readonly HaltReason[] };
 
@@ -226,6 +226,7 @@ export type DirectoriesEvent = Timed<
   | { type: 'DirectorySet'; settings: DirectorySettings }
   | { type: 'DirectoryRemoved'; name: string }
   | { type: 'DirectoryStarted'; name: string }
+  /** Records a change in the directory's condition. */
   | { type: 'DirectoryConditionTold'; name: string; condition: DirectoryCondition }
 >;
 
@@ -247,7 +248,7 @@ export const directoriesDecider: Decider<
   DirectoriesRefusal
 > = {
   zero: new Map(),
-  schemas: { DirectorySet: 2, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 }, // legacy name
+  schemas: { DirectorySet: 2, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 },
   schemaOf: (event) => (event.type === 'DirectorySet' && event.settings.cloud ? 2 : 1),
 
   decide(command, directories) {
@@ -318,8 +319,7 @@ function decideSettings(
 /** A change to what is read, or to who gets a seat, must be previewed again before it takes effect. */
 function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
   const scopeKey = (item: DirectorySettings): string => {
-    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = item;
-    const { cloud } = item;
+    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats, cloud } = item;
     const source = cloud && [cloudSource(cloud), cloud.provider === 'entra' && cloud.readsMailboxes];
     const otherFields = [seats, item.readsCertificates, item.publishes, source];
     return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...otherFields]);

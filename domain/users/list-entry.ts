@@ -17,6 +17,7 @@ export const entryKey = (name: string): string => name.normalize('NFC').trim().t
 export interface ListChange {
   readonly added: readonly ListEntry[];
   readonly changed: readonly ListEntry[];
+  /** The names of the removed entries. */
   readonly gone: readonly string[];
   /** The entries that are removed, or that lose a group or an attribute without a replacement. */
   readonly losing: readonly string[];
@@ -143,9 +144,9 @@ export function unpackEntries({ texts, entries }: PackedEntries): ListEntry[] {
   const unpackAttributes = (pairs: readonly number[]): ListEntry['attributes'] => {
     // A Map, because a column may be called `constructor`.
     const attributes = new Map<string, readonly string[]>();
-    for (let at = 0; at < pairs.length; at += 2) {
-      const attribute = textAt(pairs[at]!);
-      const value = textAt(pairs[at + 1]!);
+    for (let offset = 0; offset < pairs.length; offset += 2) {
+      const attribute = textAt(pairs[offset]!);
+      const value = textAt(pairs[offset + 1]!);
       attributes.set(
         attribute,
         attributes.get(attribute)?.concat(value) ?? memoised(singleValues, value, () => [value]),

@@ -10,7 +10,7 @@ import { FIRST_ORGANISATION } from './organisation.ts';
 export const mailDomainStream = (domain: string): string => `mail-domain/${domain}`;
 
 export interface MailDomainSettings {
-  /** Enrol the domain's users on demand, without an operator. */
+  /** Enrol a user automatically when a message first needs their keys. */
   readonly enrolAtFirstNeed: boolean;
   /** `two`: separate certificates for signing and encryption. */
   readonly certificatesPerPerson: 'one' | 'two';

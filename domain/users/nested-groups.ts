@@ -46,8 +46,8 @@ export function findGroupCycles(groups: Iterable<string>, getParents: ParentGrou
     const path: { readonly name: string; readonly key: string; readonly parents: string[] }[] = [];
     const enter = (name: string): void => {
       const key = entryKey(name);
-      const at = path.findIndex((step) => step.key === key);
-      if (at >= 0) cycles.push(path.slice(at).map((step) => step.name));
+      const index = path.findIndex((step) => step.key === key);
+      if (index >= 0) cycles.push(path.slice(index).map((step) => step.name));
       else if (!done.has(key)) path.push({ name, key, parents: [...getParents(key)] });
     };
     enter(start);

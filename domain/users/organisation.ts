@@ -4,8 +4,8 @@
  * Stream `organisation/<name>`. The first organisation always exists, has no stream, and owns every mail domain that is
  * not assigned to another. Assignments are recorded in the domain's stream.
  *
- * The rules of an isolated organisation see nothing of other organisations' lists and webmail accounts, and theirs see
- * nothing of its own; its messages go to separate accounts.
+ * An isolated organisation shares no lists or webmail accounts with the others, in either direction. Its messages go
+ * to separate accounts.
  * An organisation added by an earlier release is not isolated until an administrator enables it, because its
  * encryption rules may depend on that data.
  */
@@ -19,7 +19,7 @@ export const FIRST_ORGANISATION = 'first';
 /** Words that have a special meaning in commands. */
 const RESERVED: readonly string[] = [FIRST_ORGANISATION, 'all'];
 /** Names are used in commands and in stream names. */
-const NAME = /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/;
+const NAME_PATTERN = /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/;
 
 export type OrganisationCommand = Timed<
   { type: 'AddOrganisation'; name: string } | { type: 'IsolateOrganisation' } | { type: 'RemoveOrganisation' }
@@ -34,6 +34,7 @@ export type OrganisationEvent = Timed<
 
 export type Organisation =
   | { readonly status: 'absent' | 'removed' }
+  /** The organisation is active. */
   | { readonly status: 'here'; readonly name: string; readonly isIsolated: boolean };
 
 export const organisationDecider: Decider<
@@ -57,7 +58,7 @@ export const organisationDecider: Decider<
     const { name, at } = command;
     if (state.status === 'here') return refuse('organisation-known');
     // Names are never reused, because rules, traces and the log refer to them.
-    if (state.status === 'removed' || RESERVED.includes(name) || !NAME.test(name))
+    if (state.status === 'removed' || RESERVED.includes(name) || !NAME_PATTERN.test(name))
       return refuse('not-an-organisation-name');
     return accept({ type: 'OrganisationAdded', name, isIsolated: true, at });
   },

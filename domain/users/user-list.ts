@@ -29,6 +29,7 @@ export type UserListCommand = Timed<
       version: number;
       /** New and changed entries. */
       set: readonly ListEntry[];
+      /** The names of the removed entries. */
       gone: readonly string[];
       /** The number of entries after the import. */
       size: number;

@@ -1,5 +1,5 @@
 /**
- * The life cycle of one of our users: enrolled (holding a seat, the licence to sign and decrypt), provisioned ("equipped")
+ * The life cycle of one of our users: enrolled (holding a seat, the licence to sign and decrypt), provisioned
  * with keys and certificates, changed, removed. If a directory manages the seat, it can retire the user and later restore them
  * with the same keys.
  *
@@ -76,6 +76,7 @@ export type UserCommand = Timed<
   | { type: 'RemovePerson' }
 >;
 
+/** "Person" in the stored event names means a user, and "equipped" means provisioned with keys. */
 export type UserEvent = Timed<
   | { type: 'PersonEnrolled'; address: string; name: string; language: Language; link?: DirectoryLink }
   | { type: 'PersonChanged'; name: string; language: Language }

@@ -14,14 +14,16 @@ import { linkTo, useCurrentPage, useMenu } from './use-navigation.ts';
 const REFRESH_MS = 30_000;
 const COUNT_SHOWN_MAX = 999;
 
-const useCounters = (isEnabled: boolean) =>
-  useQuery(
+function useCounters(isEnabled: boolean) {
+  const can = useCan();
+  return useQuery(
     trpc.status.counters.queryOptions(undefined, {
-      enabled: useCan()('status.counters') && isEnabled,
+      enabled: can('status.counters') && isEnabled,
       staleTime: REFRESH_MS,
       refetchInterval: REFRESH_MS,
     }),
   );
+}
 
 /** On every other page, tells the operator that an approved request is waiting to be used. */
 export function ApprovedRequestNotice() {

@@ -173,11 +173,11 @@ export const PAGES: readonly Page[] = [...MENU.flatMap(({ pages }) => pages), AC
 
 /** The page at a URL. A URL that is not listed, such as that of one message, belongs to the closest page above it. */
 export function findPage(path: string, search: Readonly<Record<string, unknown>>): Page | undefined {
-  const matches = ({ to, search: view = {} }: Page): boolean =>
+  const matchesUrl = ({ to, search: view = {} }: Page): boolean =>
     (path === to || path.startsWith(`${to}/`)) &&
     Object.entries(view).every(([name, value]) => search[name] === value);
   const specificity = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
-  return PAGES.filter(matches).sort((a, b) => specificity(b) - specificity(a))[0];
+  return PAGES.filter(matchesUrl).sort((a, b) => specificity(b) - specificity(a))[0];
 }
 
 export const helpUrl = ({ help }: Page): string => `/manual/${help.replace(/#|$/, '.html$&')}`;

@@ -1,7 +1,7 @@
 /** The form fields that the global search finds, besides the entries of `sealgate.yaml` and the switches of settings. */
 import type { TFunction } from 'i18next';
 
-interface Form {
+interface SearchableForm {
   /** The name of its page in `navigation.ts`. */
   readonly page: string;
   readonly tab?: string;
@@ -9,7 +9,7 @@ interface Form {
   readonly labels: readonly string[];
 }
 
-export const FORMS: readonly Form[] = [
+export const FORMS: readonly SearchableForm[] = [
   {
     page: 'policy',
     tab: 'settings',
@@ -81,7 +81,7 @@ export const FORMS: readonly Form[] = [
 const NOT_A_LABEL = /^(?:save|never)|Help$/;
 const SENTENCE = /\.$|\{\{/;
 
-export function fieldLabels(t: TFunction, { labels }: Form): string[] {
+export function fieldLabels(t: TFunction, { labels }: SearchableForm): string[] {
   return labels.flatMap((key) => {
     const texts: unknown = t(key, { returnObjects: true });
     if (typeof texts === 'string') return [texts];

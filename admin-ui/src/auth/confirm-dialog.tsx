@@ -19,9 +19,9 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
   const { method, needsLocalFactor } = useSession();
   const factors = useFactors().data;
   const onAuthenticated = () => onAnswer(true);
-  const app = Boolean(factors?.appSinceMs);
+  const hasApp = Boolean(factors?.appSinceMs);
   const passkeys = factors?.passkeys.map(({ id }) => id) ?? [];
-  const hasFactor = app || passkeys.length > 0;
+  const hasFactor = hasApp || passkeys.length > 0;
   return (
     <Dialog opened title={t('confirm.title')} onClose={() => onAnswer(false)}>
       <Stack>
@@ -37,7 +37,7 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
           <CredentialsForm
             isSignIn={false}
             allowPasskey={false}
-            initialStep={{ kind: 'second-step', app, passkeys }}
+            initialStep={{ kind: 'second-step', app: hasApp, passkeys }}
             onAuthenticated={onAuthenticated}
           />
         )}

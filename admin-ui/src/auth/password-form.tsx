@@ -11,8 +11,8 @@ const PASSWORD_CHARS_MIN = INPUTS.session.changePassword.next.minLength;
 
 export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const { t } = useTranslation();
-  const form = useForm({ current: '', next: '', again: '' });
-  const { current, next, again: repeated } = form.values;
+  const form = useForm({ current: '', next: '', repeated: '' });
+  const { current, next, repeated } = form.values;
   const changePassword = useMutation({
     mutationFn: () => api.session.changePassword.mutate({ current, next }),
     onSuccess: () => {
@@ -20,7 +20,7 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
       onChanged();
     },
   });
-  const tooShort = next !== '' && next.length < PASSWORD_CHARS_MIN;
+  const isTooShort = next !== '' && next.length < PASSWORD_CHARS_MIN;
   const isUnchanged = next !== '' && next === current;
   const isMismatch = repeated !== '' && repeated !== next;
   const submit = form.onSubmit(() => {
@@ -40,13 +40,13 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
           description={t('newPassword.rule', { count: PASSWORD_CHARS_MIN })}
           autoComplete="new-password"
           {...form.field('next')}
-          error={tooShort ? t('newPassword.tooShort') : isUnchanged ? t('newPassword.same') : null}
+          error={isTooShort ? t('newPassword.tooShort') : isUnchanged ? t('newPassword.same') : null}
           required
         />
         <PasswordInput
           label={t('newPassword.again')}
           autoComplete="new-password"
-          {...form.field('again')}
+          {...form.field('repeated')}
           error={isMismatch ? t('newPassword.different') : null}
           required
         />

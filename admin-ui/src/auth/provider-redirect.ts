@@ -11,8 +11,11 @@ const STORAGE_KEY = 'sealgate-provider';
 export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/return' ? location.search : null;
 
 /** Returns the URL to send the browser to. */
-export async function beginProviderRedirect(confirms: boolean): Promise<string> {
-  const response = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
+export async function beginProviderRedirect(isReauthentication: boolean): Promise<string> {
+  const response = await api.session.beginAtProvider.mutate({
+    page: location.origin,
+    confirms: isReauthentication,
+  });
   if (response.kind !== 'go') throw new TextError(`provider.${response.kind}`);
   const from = CALLBACK_QUERY === null ? location.pathname + location.search : '/';
   localStorage.setItem(STORAGE_KEY, JSON.stringify({ ticket: response.ticket, from }));

@@ -41,9 +41,9 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
   const { t } = useTranslation();
   const [codes, setCodes] = useState<readonly string[]>([]);
   const [isAddingPasskey, setAddingPasskey] = useState(false);
-  const app = useAction(() => api.session.beginApp.mutate({ host: location.hostname }));
+  const appEnrolment = useAction(() => api.session.beginApp.mutate({ host: location.hostname }));
   const onClose = (): void => {
-    app.reset();
+    appEnrolment.reset();
     setAddingPasskey(false);
   };
   const refresh = () => invalidate(...ACCOUNT_QUERIES, trpc.session.current);
@@ -92,17 +92,17 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
         <Hint>
           {t('factors.lead')} {!supportsPasskeys() && t('factors.noPasskeysHere')}
         </Hint>
-        <ErrorNotice error={app.error} />
+        <ErrorNotice error={appEnrolment.error} />
         <Group gap="sm">
           {appSinceMs === null && (
-            <SecondaryButton {...actionProps(app)}>{t('factors.addApp')}</SecondaryButton>
+            <SecondaryButton {...actionProps(appEnrolment)}>{t('factors.addApp')}</SecondaryButton>
           )}
           <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddingPasskey(true)}>
             {t('factors.addPasskey')}
           </SecondaryButton>
         </Group>
       </Stack>
-      {app.data && <AppDialog enrolment={app.data} onAdded={onAdded} onClose={onClose} />}
+      {appEnrolment.data && <AppDialog enrolment={appEnrolment.data} onAdded={onAdded} onClose={onClose} />}
       {isAddingPasskey && (
         <PasskeyDialog existingIds={passkeys.map(({ id }) => id)} onAdded={onAdded} onClose={onClose} />
       )}

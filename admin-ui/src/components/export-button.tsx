@@ -26,7 +26,7 @@ interface SavedPart<Row> {
   readonly part: number;
   readonly count: number;
   readonly gaps: readonly string[];
-  readonly rest: PartialRows<Row>['fetchRest'];
+  readonly fetchRest: PartialRows<Row>['fetchRest'];
 }
 
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
@@ -49,10 +49,10 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
         `${nameParts.join(', ')}.csv`,
         new Blob([toCsv(partRows, columns, locale())], { type: 'text/csv' }),
       );
-      setSaved({ count: partRows.length, gaps, rest: fetchRest, part });
+      setSaved({ count: partRows.length, gaps, fetchRest, part });
     },
   });
-  const { count, gaps = [], rest: fetchRest, part = 0 } = saved ?? {};
+  const { count, gaps = [], fetchRest, part = 0 } = saved ?? {};
   return (
     <>
       <SubtleButton
@@ -72,7 +72,9 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
                 display="block"
                 mt="xs"
                 size="xs"
-                onClick={() => save.isPending || save.mutate({ part: part + 1, fetchRows: fetchRest })}
+                onClick={() => {
+                  if (!save.isPending) save.mutate({ part: part + 1, fetchRows: fetchRest });
+                }}
               >
                 {t('list.nextPart', { part: part + 1 })}
               </SecondaryButton>

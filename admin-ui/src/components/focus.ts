@@ -19,10 +19,8 @@ let records: FocusRecord[] = [];
 let isFocusLost = false;
 let usesKeyboard = false;
 
-const isFocusable = (candidate: Element | null | undefined): candidate is HTMLElement =>
-  candidate instanceof HTMLElement &&
-  candidate.getClientRects().length > 0 &&
-  !candidate.matches(':disabled');
+const isFocusable = (element: Element | null | undefined): element is HTMLElement =>
+  element instanceof HTMLElement && element.getClientRects().length > 0 && !element.matches(':disabled');
 
 /** Can also focus an element that is not a control, so that Tab continues from there. */
 function moveFocus(element: HTMLElement): void {
@@ -41,11 +39,11 @@ function scrollIntoView(element: HTMLElement): void {
 function rememberFocus({ target: element }: FocusEvent): void {
   if (!(element instanceof HTMLElement)) return;
   const ancestors = [];
-  for (let candidate: Element = element; candidate.parentElement; candidate = candidate.parentElement)
-    ancestors.push({ parent: candidate.parentElement, before: candidate.previousElementSibling });
+  for (let node: Element = element; node.parentElement; node = node.parentElement)
+    ancestors.push({ parent: node.parentElement, before: node.previousElementSibling });
   const layer = element.closest(OVERLAY_SELECTOR);
   records = [
-    ...records.filter((candidate) => layer !== null && candidate.layer !== layer),
+    ...records.filter((record) => layer !== null && record.layer !== layer),
     { element, layer, ancestors },
   ];
   isFocusLost = false;
@@ -55,7 +53,7 @@ function rememberFocus({ target: element }: FocusEvent): void {
 function findFocusTarget({ element, ancestors }: FocusRecord): HTMLElement | undefined {
   const sameLabel = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
   if (isFocusable(element)) return element;
-  const { parent, before } = ancestors.find((candidate) => isFocusable(candidate.parent)) ?? {};
+  const { parent, before } = ancestors.find((ancestor) => isFocusable(ancestor.parent)) ?? {};
   const successor = before ? before.nextElementSibling : parent?.firstElementChild;
   // Never another control, which a repeated key press would activate.
   const area = [successor, parent]

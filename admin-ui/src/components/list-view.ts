@@ -70,10 +70,15 @@ export function applyView<Row>(
   const sign = order.startsWith('-') ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   return matching.sort((a, b) => {
-    const x = sortColumn.value(a);
-    const y = sortColumn.value(b);
-    if (x === null || y === null) return Number(x === null) - Number(y === null);
-    return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
+    const left = sortColumn.value(a);
+    const right = sortColumn.value(b);
+    if (left === null || right === null) return Number(left === null) - Number(right === null);
+    return (
+      sign *
+      (typeof left === 'number' && typeof right === 'number'
+        ? left - right
+        : compare(String(left), String(right)))
+    );
   });
 }
 

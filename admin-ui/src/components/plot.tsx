@@ -44,12 +44,12 @@ export function Plot(props: PlotProps) {
   const { title, times, stepMs, series } = props;
   const { t } = useTranslation();
   const id = useId();
-  const date = { day: 'numeric', month: 'short' } as const;
+  const dateOptions = { day: 'numeric', month: 'short' } as const;
   // A day is labelled by its midpoint, which falls on the right date even after a daylight saving change.
   const formatLabel = (fromMs: number): string =>
     stepMs < DAY_MS
-      ? formatTime(fromMs, { ...date, hour: 'numeric', minute: '2-digit' })
-      : formatTime(fromMs + stepMs / 2, date);
+      ? formatTime(fromMs, { ...dateOptions, hour: 'numeric', minute: '2-digit' })
+      : formatTime(fromMs + stepMs / 2, dateOptions);
   const steps = times.map((fromMs) => ({ fromMs, label: formatLabel(fromMs) }));
   const maxTotal = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
   const chartProps = { ...props, steps, ticks: computeTicks(maxTotal) };

@@ -134,9 +134,9 @@ export function validateFields(
   t: TFunction,
 ) {
   const changed = changedFields(fields, record, texts);
-  const checked = fields.filter((field) => changed.includes(field) || texts[fieldId(field)] === '');
+  const fieldsToValidate = fields.filter((field) => changed.includes(field) || texts[fieldId(field)] === '');
   return Object.fromEntries(
-    checked.map((field) => [fieldId(field), validateField(field, texts[fieldId(field)] ?? '', t)]),
+    fieldsToValidate.map((field) => [fieldId(field), validateField(field, texts[fieldId(field)] ?? '', t)]),
   );
 }
 

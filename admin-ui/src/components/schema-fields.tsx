@@ -1,4 +1,4 @@
-/** Fields that follow from a procedure's input schema: a switch, a select of its choices, or a number within its bounds. */
+/** Fields generated from a procedure's input schema: a switch, a select of its choices, or a number within its bounds. */
 import { Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { NumberField } from './fields.tsx';
@@ -12,7 +12,7 @@ interface Range {
   readonly max: number;
 }
 
-/** The names of the values that can be drawn. Text needs a field of its own, which says how to parse it. */
+/** The names of the values that get a generated field. Text is excluded, because it needs its own parser. */
 type FieldName<Values, Inputs> = {
   [Name in keyof Values & string]: Values[Name] extends boolean | undefined
     ? Name

@@ -1,4 +1,4 @@
-/** The only select: the browser's own, which suits phones and screen readers. The frame uses it, so it is apart from the other fields. */
+/** A native select, which suits phones and screen readers. Separate from fields.tsx because the shell loads it. */
 import { NativeSelect, type NativeSelectProps } from '@mantine/core';
 import type { FieldProps } from './fields.tsx';
 

@@ -1,6 +1,6 @@
 /**
  * The UI's languages. Each catalogue is complete (test/system/e2e/translations.test.ts), so only the selected one is
- * loaded, in the parts that admin-ui/plugins/texts.ts makes of it.
+ * loaded, in the chunks that admin-ui/plugins/texts.ts splits it into.
  */
 import { CATALOGUES, type Part, START_PREFIXES } from 'virtual:texts';
 import i18next from 'i18next';

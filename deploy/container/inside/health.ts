@@ -14,7 +14,7 @@ import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webm
 import type { Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
-import { ContainerError, containerLayout, findWitness, missingPrerequisite } from './volume.ts';
+import { ContainerError, containerLayout, findMissingPrerequisite, findWitness } from './volume.ts';
 
 const TIMEOUT_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
 
@@ -39,7 +39,7 @@ function requestEtcdHealth(
 }
 
 export async function checkHealth(): Promise<number> {
-  const missing = missingPrerequisite();
+  const missing = findMissingPrerequisite();
   if (missing !== null) throw new ContainerError(`Waiting for ${missing}`);
   const layout = containerLayout();
   if (isWebmailOnly(layout)) {

@@ -22,14 +22,14 @@ import {
   ContainerError,
   containerLayout,
   findWitness,
+  getJoinRole,
   hasSettings,
-  joinRole,
   memberSettings,
   type Role,
   VOLUME,
 } from './volume.ts';
 
-const DRAFT = `${SETTINGS_FILE}.joining`;
+const DRAFT_SETTINGS_FILE = `${SETTINGS_FILE}.joining`;
 
 const invitationSchema = z.object({
   role: z.enum(['gateway', 'witness']),
@@ -40,7 +40,7 @@ const invitationSchema = z.object({
 type Invitation = z.infer<typeof invitationSchema>;
 
 /** Runs the CLI and returns its output. On failure, throws an error with that output. */
-function sealgate(args: readonly string[], input = ''): string {
+function runCli(args: readonly string[], input = ''): string {
   const { status, stdout, stderr } = spawnSync('sealgate', args, { input, encoding: 'utf8' });
   if (status !== 0) throw new ContainerError(`${stdout}${stderr}`.trim());
   return stdout;
@@ -55,10 +55,10 @@ export async function invite(role: Role): Promise<number> {
     );
   if (readClusterFile(containerLayout()) === null) {
     const etcdOptions = cluster.external ? ['--external'] : [];
-    sealgate(['cluster', 'init', ...etcdOptions, '--reason', `a ${role} is invited`]);
+    runCli(['cluster', 'init', ...etcdOptions, '--reason', `a ${role} is invited`]);
   }
   const request = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
-  const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...request, '--json'])) as Invitation;
+  const { address, token } = JSON.parse(runCli(['cluster', 'token', ...request, '--json'])) as Invitation;
   // A witness gets no mail settings. etcd's heartbeat and quota must be the same on all voting members.
   const { heartbeatMs, quotaBytes } = cluster.etcd;
   const settings =
@@ -88,8 +88,8 @@ function writeDraft({ settings }: Invitation): void {
   document.setIn(['cluster', 'peer'], cluster.peer);
   for (const [key, value] of Object.entries(cluster.etcd)) document.setIn(['cluster', 'etcd', key], value);
   if (document.hasIn(['cluster', 'site'])) document.deleteIn(['cluster', 'site']);
-  writeDurable(DRAFT, String(document));
-  const missing = listPaths(settingsSchema, loadSettings(DRAFT, undefined))
+  writeDurable(DRAFT_SETTINGS_FILE, String(document));
+  const missing = listPaths(settingsSchema, loadSettings(DRAFT_SETTINGS_FILE, undefined))
     .filter(({ entry, path }) => entry[0] !== 'data' && !existsSync(path))
     .map(({ entry, path }) => `\n  ${path} (${entry.join('.')})`);
   if (missing.length > 0)
@@ -101,7 +101,7 @@ function writeDraft({ settings }: Invitation): void {
 export async function acceptInvitation(): Promise<number> {
   const invitation = parseInvitation(await text(process.stdin));
   const { role, address, token } = invitation;
-  if (role !== joinRole())
+  if (role !== getJoinRole())
     throw new ContainerError(
       `The invitation is for a ${role}, and this container does not have SEALGATE_JOINS_AS=${role}.`,
     );
@@ -111,16 +111,16 @@ export async function acceptInvitation(): Promise<number> {
       throw new ContainerError(
         'This volume already belongs to a gateway. To join, start with an empty volume.',
       );
-    sealgate(args, token);
+    runCli(args, token);
     console.log('The witness has new certificates.');
     return 0;
   }
   // If both exist, an earlier join was interrupted just before its last step.
-  if (readClusterFile(containerLayout()) === null || !existsSync(DRAFT)) {
+  if (readClusterFile(containerLayout()) === null || !existsSync(DRAFT_SETTINGS_FILE)) {
     writeDraft(invitation);
-    sealgate([...args, '--config', DRAFT], token);
+    runCli([...args, '--config', DRAFT_SETTINGS_FILE], token);
   }
-  renameSync(DRAFT, SETTINGS_FILE);
+  renameSync(DRAFT_SETTINGS_FILE, SETTINGS_FILE);
   syncFolder(VOLUME);
   console.log(`The ${role} has joined and is starting. To check it, run on a gateway: sealgate cluster`);
   return 0;

@@ -25,11 +25,11 @@ import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import {
   ContainerError,
   containerLayout,
+  findMissingPrerequisite,
   findWitness,
+  getJoinRole,
   hasSettings,
-  joinRole,
   memberSettings,
-  missingPrerequisite,
   VOLUME,
 } from './volume.ts';
 
@@ -76,14 +76,14 @@ export async function runContainer(): Promise<number> {
   const stopping = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => stopping.abort());
   lockVolume();
-  const role = joinRole();
+  const role = getJoinRole();
   if (!hasSettings() && role === null) writeInitialSettings();
-  if (missingPrerequisite() !== null)
+  if (findMissingPrerequisite() !== null)
     console.log(
-      `This ${role === 'webmail' ? 'webmail server' : role} is waiting for ${missingPrerequisite()}`,
+      `This ${role === 'webmail' ? 'webmail server' : role} is waiting for ${findMissingPrerequisite()}`,
     );
   if (role !== 'webmail') removeEtcdPidFiles(containerLayout());
-  while (missingPrerequisite() !== null) {
+  while (findMissingPrerequisite() !== null) {
     if (stopping.signal.aborted) return 0;
     await sleep(POLL_MS);
   }

@@ -23,8 +23,8 @@ export const hasSettings = (): boolean => existsSync(SETTINGS_FILE);
 export const containerLayout = (): Layout => dataLayout(loadSettings(undefined, undefined).data);
 
 /** What the container still needs before it can start, or null. */
-export function missingPrerequisite(): string | null {
-  if (joinRole() !== 'webmail') return hasSettings() ? null : 'an invitation: sealgate-container join';
+export function findMissingPrerequisite(): string | null {
+  if (getJoinRole() !== 'webmail') return hasSettings() ? null : 'an invitation: sealgate-container join';
   try {
     return hasSettings() && isWebmailOnly(containerLayout())
       ? null
@@ -36,7 +36,7 @@ export function missingPrerequisite(): string | null {
 }
 
 /** Returns null if the container starts as a standalone gateway. */
-export function joinRole(): Role | 'webmail' | null {
+export function getJoinRole(): Role | 'webmail' | null {
   const role = process.env.SEALGATE_JOINS_AS || null;
   if (role === null || role === 'gateway' || role === 'witness' || role === 'webmail') return role;
   throw new ContainerError(`SEALGATE_JOINS_AS: gateway, witness or webmail, not ${role}`);

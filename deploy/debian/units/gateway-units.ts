@@ -1,12 +1,12 @@
 /** `sealgate.service`, which the administrator starts and stops, and the two units that start and stop with it. */
 import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import { SOCKET_UNITS, SUPERVISED } from './process-units.ts';
+import { SOCKET_UNITS, SUPERVISED_UNITS } from './process-units.ts';
 import { sandbox } from './sandbox.ts';
 
 const WITNESS_MARKER = `${PACKAGE_DATA}/cluster/witness.key`;
 const SOCKETS = [...SOCKET_UNITS, 'sealgate-address.socket'].join(' ');
 
-const GATEWAY = `[Unit]
+const GATEWAY_UNIT = `[Unit]
 Description=Sealgate email encryption gateway
 Documentation=man:sealgate(1)
 Wants=network-online.target sealgate-witness.service
@@ -28,7 +28,7 @@ TimeoutStartSec=150
 # Restarting does not fix invalid settings.
 RestartPreventExitStatus=2
 # After a crash, no gateway process may still be running while root sets file permissions.
-ExecStopPost=-+/bin/sh -c 'systemctl kill --signal=KILL ${SUPERVISED.join(' ')} 2>/dev/null'
+ExecStopPost=-+/bin/sh -c 'systemctl kill --signal=KILL ${SUPERVISED_UNITS.join(' ')} 2>/dev/null'
 Restart=always
 RestartSec=2
 # Let active sessions and deliveries finish; the gateway then stops whatever remains.
@@ -47,7 +47,7 @@ ${sandbox({
 WantedBy=multi-user.target
 `;
 
-const RIGHTS = `[Unit]
+const PERMISSIONS_UNIT = `[Unit]
 Description=Sealgate: file ownership and ACLs
 Documentation=man:sealgate(1)
 PartOf=sealgate.service
@@ -72,7 +72,7 @@ ${sandbox({
   },
 })}`;
 
-const WITNESS = `[Unit]
+const WITNESS_UNIT = `[Unit]
 Description=Sealgate: cluster witness (runs instead of a gateway)
 Documentation=man:sealgate(1)
 PartOf=sealgate.service
@@ -92,7 +92,7 @@ WorkingDirectory=${PACKAGE_DATA}
 ${sandbox({})}`;
 
 export const GATEWAY_UNITS: Readonly<Record<string, string>> = {
-  'sealgate.service': GATEWAY,
-  'sealgate-rights.service': RIGHTS,
-  'sealgate-witness.service': WITNESS,
+  'sealgate.service': GATEWAY_UNIT,
+  'sealgate-rights.service': PERMISSIONS_UNIT,
+  'sealgate-witness.service': WITNESS_UNIT,
 };

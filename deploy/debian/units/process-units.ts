@@ -4,22 +4,23 @@ import { PACKAGE_DATA, serviceUnitName, UNIT_SOCKETS, UNIT_VARIABLE } from '#nod
 import { ADDRESS_SOCKET } from './address-units.ts';
 import { type SandboxOptions, sandbox } from './sandbox.ts';
 
-export const RUN_WORDS = '/usr/lib/sealgate/run-words';
+/** A script that runs the command line stored in a `.words` file. */
+export const RUN_ARGV_SCRIPT = '/usr/lib/sealgate/run-words';
 const NODE = `/usr/lib/sealgate/node_modules/node-linux-${process.arch}/bin/node`;
 const CLEAR_UNPACKED = `/usr/bin/find ${PACKAGE_DATA}/unpacked -mindepth 1 -delete`;
-const SERVER: SandboxOptions = { network: true, lowPorts: true };
+const SERVER_SANDBOX: SandboxOptions = { network: true, lowPorts: true };
 
 const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>> = {
   ledger: ['event log', { network: true }],
   // A vendor's module may need anything: the network for a remote device, or shared memory.
   hsm: ['hardware security module', { network: true, overrides: { PrivateIPC: 'no' } }],
   keys: ['private keys', {}],
-  peer: ['communication with other gateways', SERVER],
+  peer: ['communication with other gateways', SERVER_SANDBOX],
   mailbox: ['demo mailbox', { network: true }],
   send: ['mail delivery', { network: true }],
   protect: ['mail encryption and decryption', {}],
   fetch: ['requests to external servers', { network: true }],
-  validate: ['certificate validation', SERVER],
+  validate: ['certificate validation', SERVER_SANDBOX],
   // Chromium creates namespaces for its own sandbox, enumerates devices over netlink, and locks its profile with a
   // symbolic link.
   render: [
@@ -35,7 +36,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>
   web: [
     'admin UI',
     {
-      ...SERVER,
+      ...SERVER_SANDBOX,
       writablePath: '-/etc/sealgate',
       runsIp: true,
       overrides: {
@@ -46,10 +47,10 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>
       },
     },
   ],
-  portal: ['reply portal', SERVER],
-  webmail: ['webmail', { ...SERVER, symlinks: true }],
-  publish: ['key server', SERVER],
-  receive: ['SMTP server', SERVER],
+  portal: ['reply portal', SERVER_SANDBOX],
+  webmail: ['webmail', { ...SERVER_SANDBOX, symlinks: true }],
+  publish: ['key server', SERVER_SANDBOX],
+  receive: ['SMTP server', SERVER_SANDBOX],
 };
 
 interface ActivatedService {
@@ -68,7 +69,7 @@ const SERVICES: readonly ActivatedService[] = [
     description: PROCESSES[name][0],
     user: serviceUnitName(name),
     caller: 'sealgate',
-    commands: `ExecStart=${RUN_WORDS} /run/sealgate/${name}.words`,
+    commands: `ExecStart=${RUN_ARGV_SCRIPT} /run/sealgate/${name}.words`,
     sandboxOptions: PROCESSES[name][1],
   })),
   {
@@ -84,13 +85,15 @@ const SERVICES: readonly ActivatedService[] = [
     description: 'etcd for cluster consensus',
     user: serviceUnitName('ledger'),
     caller: serviceUnitName('ledger'),
-    commands: `ExecStart=${RUN_WORDS} ${PACKAGE_DATA}/etcd/etcd.words`,
+    commands: `ExecStart=${RUN_ARGV_SCRIPT} ${PACKAGE_DATA}/etcd/etcd.words`,
     sandboxOptions: { network: true },
   },
 ];
 
 /** The services that stop with the gateway. */
-export const SUPERVISED = [...PROCESS_NAMES, 'backup'].map((name) => `${serviceUnitName(name)}.service`);
+export const SUPERVISED_UNITS = [...PROCESS_NAMES, 'backup'].map(
+  (name) => `${serviceUnitName(name)}.service`,
+);
 export const SOCKET_UNITS = SERVICES.map(({ name }) => `${serviceUnitName(name)}.socket`);
 
 const renderServiceUnit = ({

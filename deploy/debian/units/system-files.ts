@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { ALL_PROCESSES, systemUserName } from '#node/host/systemd/rights-table.ts';
 import { ADDRESS_UNITS, ADDRESS_USER } from './address-units.ts';
 import { GATEWAY_UNITS } from './gateway-units.ts';
-import { processUnits, RUN_WORDS } from './process-units.ts';
+import { processUnits, RUN_ARGV_SCRIPT } from './process-units.ts';
 
 export interface SystemFile {
   /** The absolute path without its leading slash. */
@@ -48,7 +48,7 @@ export function systemFiles(): SystemFile[] {
   return [
     ...Object.entries(units).map(([name, text]) => file(`usr/lib/systemd/system/${name}`, text)),
     file('usr/lib/sysusers.d/sealgate.conf', USERS),
-    file(RUN_WORDS.slice(1), readSibling('run-words.sh'), 0o755),
+    file(RUN_ARGV_SCRIPT.slice(1), readSibling('run-words.sh'), 0o755),
     file('usr/libexec/sealgate/install-newer', readSibling('../upgrade/install-newer.sh'), 0o755),
   ];
 }

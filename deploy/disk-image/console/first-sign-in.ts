@@ -9,10 +9,10 @@ import type { OperatorRow } from '#node/admin/features/access/operators/operator
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { gatewayCommand } from './gateway-command.ts';
+import { runGatewayCommand } from './gateway-command.ts';
 import { RUN_FOLDER } from './status.ts';
 
-const FILE = '/var/lib/sealgate-console/first-visit.json';
+const STATE_FILE = '/var/lib/sealgate-console/first-visit.json';
 const STREAM = 'operator/admin';
 const REASON = 'first boot of the disk image';
 const CERTIFICATE_DAYS = '820'; // Apple systems accept at most 825.
@@ -22,19 +22,19 @@ const DAY_MS = 86_400_000;
 type State =
   { stage: 'certificate' | 'password' | 'over' } | { stage: 'shown'; password: string; event: string };
 
-const readState = (): State => JSON.parse(readTextIfExists(FILE) ?? '{"stage":"certificate"}') as State;
-const writeState = (next: State): void => writeDurable(FILE, JSON.stringify(next));
+const readState = (): State => JSON.parse(readTextIfExists(STATE_FILE) ?? '{"stage":"certificate"}') as State;
+const writeState = (next: State): void => writeDurable(STATE_FILE, JSON.stringify(next));
 
 /** The latest event that affects the validity of the `admin` password. */
-async function newestEvent(): Promise<AuditRow | undefined> {
+async function findLatestPasswordEvent(): Promise<AuditRow | undefined> {
   const kinds = ['OperatorAdded', 'OperatorPasswordChanged', 'OperatorDisabled'];
-  const rows = await gatewayCommand<AuditRow[]>('audit', '--search', STREAM, '--all');
+  const rows = await runGatewayCommand<AuditRow[]>('audit', '--search', STREAM, '--all');
   return rows.find(({ stream, kind }) => stream === STREAM && kinds.includes(kind));
 }
 
 async function hasExpired({ atMs }: AuditRow): Promise<boolean> {
   if (Date.now() - atMs < DAY_MS) return false; // Saves a command while the first boot needs the CPU.
-  const operators = await gatewayCommand<OperatorRow[]>('operators', 'list');
+  const operators = await runGatewayCommand<OperatorRow[]>('operators', 'list');
   return (operators.find(({ id }) => id === 'admin')?.passwordExpiresAtMs ?? Infinity) <= Date.now();
 }
 
@@ -75,7 +75,7 @@ async function installCertificate(): Promise<void> {
       ...extensions.flatMap((extension) => ['-addext', extension]),
     ]);
     const options = ['--allow-name-mismatch', '--reason', REASON];
-    await gatewayCommand('system', 'upload-certificate', 'web', certificate, key, ...options);
+    await runGatewayCommand('system', 'upload-certificate', 'web', certificate, key, ...options);
   } finally {
     rmSync(key, { force: true });
   }
@@ -88,7 +88,7 @@ async function installCertificate(): Promise<void> {
 export async function ensureFirstPassword(): Promise<string | null> {
   const state = readState();
   if (state.stage === 'over') return null;
-  const event = await newestEvent();
+  const event = await findLatestPasswordEvent();
   if (!event) throw new Error('the gateway has no operator yet');
   if (state.stage === 'shown' && event.hash === state.event) {
     if (!(await hasExpired(event))) return state.password;
@@ -107,8 +107,8 @@ export async function ensureFirstPassword(): Promise<string | null> {
     throw new Error('the admin UI is restarting with its new certificate');
   }
   const reset = ['operators', 'reset-password', 'admin', '--reason', REASON];
-  const { password } = await gatewayCommand<{ password: string }>(...reset);
-  const created = await newestEvent();
+  const { password } = await runGatewayCommand<{ password: string }>(...reset);
+  const created = await findLatestPasswordEvent();
   if (!created?.reason.startsWith(REASON)) throw new Error('somebody else has set a password');
   writeState({ stage: 'shown', password, event: created.hash });
   return password;

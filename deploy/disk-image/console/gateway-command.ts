@@ -6,7 +6,7 @@ const TIMEOUT_MS = 300_000; // A settings change waits for processes to restart.
 const OUTPUT_BYTES_MAX = 2 ** 26;
 
 /** Rejects with the command's error output. */
-export async function gatewayCommand<T>(...args: string[]): Promise<T> {
+export async function runGatewayCommand<T>(...args: string[]): Promise<T> {
   const limits = { timeout: TIMEOUT_MS, maxBuffer: OUTPUT_BYTES_MAX };
   return JSON.parse((await promisify(execFile)('sealgate', [...args, '--json'], limits)).stdout) as T;
 }

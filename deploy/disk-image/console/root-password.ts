@@ -6,16 +6,16 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Terminal } from './terminal.ts';
 
-const CHARS_MIN = 12; // A serial console is often reachable over a network.
+const PASSWORD_CHARS_MIN = 12; // A serial console is often reachable over a network.
 
 /** Only the image's initial state counts as having no password. A password that the owner has locked (`!$y$…`) still counts. */
 export const hasRootPassword = (): boolean => !/^root:\*:/m.test(readFileSync('/etc/shadow', 'utf8'));
 
 export async function setRootPassword({ promptSecret, print }: Terminal): Promise<void> {
-  print(`At least ${CHARS_MIN} characters. The keyboard has the US layout. Press Ctrl-C to cancel.`);
+  print(`At least ${PASSWORD_CHARS_MIN} characters. The keyboard has the US layout. Press Ctrl-C to cancel.`);
   for (;;) {
     const password = await promptSecret('New password: ');
-    if (password.length < CHARS_MIN) print('  That is too short.');
+    if (password.length < PASSWORD_CHARS_MIN) print('  That is too short.');
     else if ((await promptSecret('Retype new password: ')) !== password)
       print('  The passwords do not match.');
     else {

@@ -1,8 +1,8 @@
-/** Renders the console screen as 80 columns by 24 lines of ASCII. Pure. */
+/** Renders the console screen as 80 columns by 24 lines of ASCII. */
 import type { AdminPage, ConsoleStatus } from './status.ts';
 
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
-const HALF_CHARS = 48; // 16 of the fingerprint's 32 bytes.
+const FINGERPRINT_LINE_CHARS = 48; // 16 of the fingerprint's 32 bytes.
 
 function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonly string[]): string[] {
   const hosts = ['0.0.0.0', '::'].includes(address) ? addresses.slice(0, ADDRESSES_MAX) : [address];
@@ -15,8 +15,8 @@ function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonl
     ...urls,
     '',
     'If the browser warns, compare the SHA-256 fingerprint of the certificate:',
-    `    ${fingerprint.slice(0, HALF_CHARS)}`,
-    `    ${fingerprint.slice(HALF_CHARS)}`,
+    `    ${fingerprint.slice(0, FINGERPRINT_LINE_CHARS)}`,
+    `    ${fingerprint.slice(FINGERPRINT_LINE_CHARS)}`,
   ];
 }
 
@@ -48,7 +48,7 @@ function statusLines(status: ConsoleStatus | null): string[] {
   ];
 }
 
-export function screenText(status: ConsoleStatus | null, hasRootPassword: boolean): string {
+export function renderScreen(status: ConsoleStatus | null, hasRootPassword: boolean): string {
   const choices = hasRootPassword
     ? ['l  log in (then change the network with: sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];

@@ -4,7 +4,7 @@
  */
 import { changeNetwork } from './change-network.ts';
 import { hasRootPassword, setRootPassword } from './root-password.ts';
-import { screenText } from './screen-text.ts';
+import { renderScreen } from './screen-text.ts';
 import { readStatus } from './status.ts';
 import { type Terminal, withTerminal } from './terminal.ts';
 
@@ -12,7 +12,7 @@ const POLL_MS = 1000;
 /** Clears the scrollback too, so that a displayed password cannot be recovered. */
 const CLEAR = '\x1b[H\x1b[2J\x1b[3J';
 
-const currentText = (): string => screenText(readStatus(), hasRootPassword());
+const currentText = (): string => renderScreen(readStatus(), hasRootPassword());
 const needsAddress = (): boolean => readStatus()?.addresses.length === 0;
 
 /** Returns null if the user cancels, or as soon as `condition` becomes false. */
@@ -31,7 +31,7 @@ async function promptWhile<T>(
 
 const pause = (): Promise<unknown> => withTerminal(({ prompt }) => prompt('Press Enter. '));
 
-async function networkDialog(condition: () => boolean): Promise<void> {
+async function runNetworkDialog(condition: () => boolean): Promise<void> {
   if ((await promptWhile(() => condition() && !hasRootPassword(), changeNetwork)) === false) await pause();
 }
 
@@ -45,7 +45,7 @@ export async function showScreen(): Promise<void> {
       hasPrompted = true;
       console.log('Sealgate email encryption gateway\n\nThis machine did not get an address from DHCP.');
       // The other console may finish first, or DHCP may respond late.
-      await networkDialog(needsAddress);
+      await runNetworkDialog(needsAddress);
       continue;
     }
     process.stdout.write(text);
@@ -56,7 +56,7 @@ export async function showScreen(): Promise<void> {
     const choice = input?.trim().toLowerCase();
     if (hasRootPassword()) {
       if (choice === 'l') return;
-    } else if (choice === 'n') await networkDialog(() => true);
+    } else if (choice === 'n') await runNetworkDialog(() => true);
     else if (choice === 'p') await promptWhile(() => !hasRootPassword(), setRootPassword);
   }
 }

@@ -20,7 +20,7 @@ export async function withTerminal<T>(
       done();
     },
   });
-  const lines = createInterface({
+  const readline = createInterface({
     input: process.stdin,
     output,
     terminal: process.stdin.isTTY,
@@ -28,17 +28,17 @@ export async function withTerminal<T>(
     signal,
   });
   // Buffers lines that are pasted before their prompt appears.
-  const inputLines = lines[Symbol.asyncIterator]();
+  const inputLines = readline[Symbol.asyncIterator]();
   const cancelled = new Error('cancelled');
   let isOpen = true;
-  lines.once('close', () => {
+  readline.once('close', () => {
     isOpen = false;
   });
-  lines.on('SIGTSTP', () => {}); // There is no shell to resume a suspended process.
+  readline.on('SIGTSTP', () => {}); // There is no shell to resume a suspended process.
   async function prompt(query: string): Promise<string> {
     if (isOpen) {
-      lines.setPrompt(query);
-      lines.prompt();
+      readline.setPrompt(query);
+      readline.prompt();
     }
     const { done, value } = await inputLines.next();
     if (done) throw cancelled;
@@ -58,6 +58,6 @@ export async function withTerminal<T>(
     if (error === cancelled) return null;
     throw error;
   } finally {
-    lines.close();
+    readline.close();
   }
 }

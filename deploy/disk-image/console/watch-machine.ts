@@ -11,7 +11,7 @@ import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PACKAGE_DATA } from '#node/platform/runtime/unit.ts';
 import { ensureFirstPassword } from './first-sign-in.ts';
-import { gatewayCommand } from './gateway-command.ts';
+import { runGatewayCommand } from './gateway-command.ts';
 import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './status.ts';
 
 const SETTINGS_FILE = '/etc/sealgate/sealgate.yaml';
@@ -31,7 +31,7 @@ const localAddresses = (): string[] =>
   );
 
 async function configuredListener(): Promise<Listener> {
-  const { entries } = await gatewayCommand<{ entries: { name: string; value: string }[] }>('config');
+  const { entries } = await runGatewayCommand<{ entries: { name: string; value: string }[] }>('config');
   const entry = (key: string): string =>
     entries
       .find(({ name }) => name === key)!

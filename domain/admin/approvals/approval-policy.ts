@@ -57,11 +57,11 @@ export const APPROVABLE_ACTIONS = [
 export type ConfigurableAction = (typeof APPROVABLE_ACTIONS)[number];
 
 /** The actions that need approval whatever the policy says. */
-export const ALWAYS_APPROVED_ACTIONS = [
+export const MANDATORY_APPROVAL_ACTIONS = [
   /** Decrypt archived mail for e-discovery. */
   'decrypt-archive',
 ] as const;
-export type ApprovableAction = ConfigurableAction | (typeof ALWAYS_APPROVED_ACTIONS)[number];
+export type ApprovableAction = ConfigurableAction | (typeof MANDATORY_APPROVAL_ACTIONS)[number];
 
 /**
  * `end-consent` lifts a requirement, which needs approval whenever any action does. `stop-encryption`, such as revoking a
@@ -90,18 +90,18 @@ export type ApprovalPolicy = readonly (ConfigurableAction | 'all')[];
 export const requiredActions = (policy: ApprovalPolicy): ConfigurableAction[] =>
   APPROVABLE_ACTIONS.filter((action) => policy.includes('all') || policy.includes(action));
 
-export type DemandConsent = Timed<{
+export type ApprovalPolicyCommand = Timed<{
   type: 'DemandConsent';
   acts: ApprovalPolicy;
   /** The smallest number of enabled operators who may approve any one of the added actions (from the read model). */
   persons: number;
 }>;
 
-export type ConsentDemanded = Timed<{ type: 'ConsentDemanded'; acts: ApprovalPolicy }>;
+export type ApprovalPolicyEvent = Timed<{ type: 'ConsentDemanded'; acts: ApprovalPolicy }>;
 
 export const approvalPolicyDecider: Decider<
-  DemandConsent,
-  ConsentDemanded,
+  ApprovalPolicyCommand,
+  ApprovalPolicyEvent,
   ApprovalPolicy,
   'no-second-person'
 > = {

@@ -22,7 +22,7 @@ export interface StampedHead {
 export const stampedText = (clusterId: string, { position, hash }: StampedHead): string =>
   `sealgate stamp 1\n${clusterId}\n${position}\n${hash}\n`;
 
-const EVERY_MINUTES_MAX = 7 * 24 * 60;
+const MAX_INTERVAL_MINUTES = 7 * 24 * 60;
 
 /** The minutes between time stamps. Null disables them. */
 export const stampIntervalSetting = defineSetting({
@@ -30,7 +30,7 @@ export const stampIntervalSetting = defineSetting({
   stream: 'policy/checkpoint-stamps',
   event: 'CheckpointStampsChosen',
   field: 'everyMinutes',
-  schema: z.number().int().min(1).max(EVERY_MINUTES_MAX).nullable(),
+  schema: z.number().int().min(1).max(MAX_INTERVAL_MINUTES).nullable(),
   initial: null,
   admin: { change: { name: 'checkpointStamps.choose', access: 'trust', needsReason: true }, audit: 'row' },
 });
@@ -46,6 +46,7 @@ export type StampCommand =
   | ({ readonly type: 'RecordCheckpointStamp' } & Stamp)
   | { readonly type: 'RecordCheckpointStampFailure'; readonly why: string; readonly at: Instant };
 
+/** `why` is the error message. */
 export type StampEvent =
   | ({ readonly type: 'CheckpointStamped' } & Stamp)
   | { readonly type: 'CheckpointStampFailed'; readonly why: string; readonly at: Instant };

@@ -101,13 +101,13 @@ export function nextBackupAt(
   const { plan, redirectedAt } = planned;
   if (plan.everyHours === 0) return null;
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
-  const everyMs = plan.everyHours * HOUR_MS;
+  const intervalMs = plan.everyHours * HOUR_MS;
   // Back off: nothing is pruned until a test passes, so a full backup every hour would fill the target.
-  const retryMs = Math.min(everyMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
+  const retryMs = Math.min(intervalMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
   if (testedAt === null || testedAt < triedAt) return triedAt + retryMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
-  const regular = firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
-  return erasedAt >= testedAt ? Math.min(regular, erasedAt + AFTER_ERASURE_MS) : regular;
+  const nextScheduledAt = firstMs + (Math.floor((testedAt - firstMs) / intervalMs) + 1) * intervalMs;
+  return erasedAt >= testedAt ? Math.min(nextScheduledAt, erasedAt + AFTER_ERASURE_MS) : nextScheduledAt;
 }
 
 export function isBackupOverdue(

@@ -100,7 +100,7 @@ function getCachedNeeds(ruleSet: RuleSet, services: Services): readonly RuleNeed
   return needs;
 }
 
-/** Semicolons, because rule names often contain commas. */
+/** Joins with semicolons, because rule names often contain commas. */
 function formatShortList(names: readonly string[]): string {
   const unique = [...new Set(names)];
   const hidden = unique.length - MAX_NAMES_SHOWN;

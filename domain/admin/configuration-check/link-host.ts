@@ -12,7 +12,7 @@ const INTERNAL_NAME = /\.(?:local|localdomain|internal|intranet|private|corp|hom
 /** RFC 2606. */
 const EXAMPLE_NAME = /\.(?:example|test|invalid)$|(?:^|\.)example\.(?:com|net|org)$/;
 
-/** Null if nothing in the URL prevents it. DNS and firewalls are not tested. */
+/** Returns null if the URL looks publicly reachable. DNS and firewalls are not tested. */
 export function findLinkProblem(url: string): LinkProblem | null {
   // The parser normalises an address as browsers do, such as `127.1`, `2130706433` or `[0:0::1]`.
   const parsed = URL.parse(url);

@@ -42,7 +42,7 @@ export interface Obstacle {
 export interface RuleNeeds {
   readonly rule: string;
   readonly obstacles: readonly Obstacle[];
-  /** It names PDF or webmail but matches only incoming mail, for which neither is possible. */
+  /** The rule uses PDF or webmail but matches only incoming mail, for which neither is possible. */
   readonly isIncomingOnly: boolean;
   readonly usesWebmail: boolean;
   readonly usesPdf: boolean;

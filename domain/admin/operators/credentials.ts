@@ -28,6 +28,7 @@ export interface Identity {
 
 /** The session that made the change. It stays valid; all the operator's other sessions end. */
 interface SurvivingSession {
+  /** The id of the session to keep, or null to end them all. */
   readonly keeps: string | null;
 }
 
@@ -118,8 +119,8 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
       case 'RemoveFactor': {
         const { factor, keeps } = command;
-        const exists =
-          factor === 'all' ? hasFactor(credentials) : factor === 'app' ? credentials.app : hasPasskey(factor);
+        const hasNamedFactor = factor === 'app' ? credentials.app !== null : hasPasskey(factor);
+        const exists = factor === 'all' ? hasFactor(credentials) : hasNamedFactor;
         return exists ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
       }
       case 'UseAppCode':

@@ -63,7 +63,7 @@ export const resolveProviderRequirements = (
 
 /** Leaves out requirements that are all at their defaults, so that older versions can read the event. */
 function omitDefaultRequirements(provider: Provider): Provider {
-  const { checkAccounts: _c, graceHours: _g, acr: _acr, amr: _amr, ...rest } = provider;
+  const { checkAccounts: _checkAccounts, graceHours: _graceHours, acr: _acr, amr: _amr, ...rest } = provider;
   const requirements = resolveProviderRequirements(provider);
   return isDeepEqual(requirements, DEFAULT_REQUIREMENTS) ? rest : { ...rest, ...requirements };
 }

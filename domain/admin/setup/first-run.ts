@@ -115,7 +115,7 @@ export const answersSchema = z.strictObject({
       z.strictObject({ kind: z.literal('upload'), ...webmailSite }),
     ])
     .nullish(),
-  /** A rule set template, instead of `encryption`. */
+  /** An alternative to `encryption`. `book` names a rule set template. */
   rules: z
     .strictObject({ book: z.enum(RULE_SET_TEMPLATES), always: z.array(wordSchema).max(LIST_MAX).default([]) })
     .nullish(),

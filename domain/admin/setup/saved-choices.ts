@@ -3,6 +3,7 @@ import type { RuleChoices } from '#domain/policy/templates/rule-set-choices.ts';
 
 interface RulesAnswer {
   readonly encryption?: RuleChoices | null | undefined;
+  /** `book` names a rule set template. */
   readonly rules?: { readonly book: string; readonly always: string[] } | null | undefined;
 }
 

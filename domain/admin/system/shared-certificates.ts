@@ -13,17 +13,17 @@ import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 export const SHARED_CERTIFICATES_STREAM = 'shared-certificates';
 
 const RETRY_MS = 15 * MINUTE_MS; // Let's Encrypt allows five failed challenges an hour.
-const RETRY_MS_MAX = 12 * HOUR_MS;
+const MAX_RETRY_MS = 12 * HOUR_MS;
 const RENEWAL_LIFETIME_FRACTION = 2 / 3; // 30 days before a 90-day certificate expires.
 
 /** When to try again after this many earlier failures. `retryAtMs` is the time that the CA requested. */
 export const nextRetryTime = (failures: number, nowMs: number, retryAtMs = 0): number =>
-  nowMs + Math.min(Math.max(RETRY_MS * 2 ** failures, retryAtMs - nowMs), RETRY_MS_MAX);
+  nowMs + Math.min(Math.max(RETRY_MS * 2 ** failures, retryAtMs - nowMs), MAX_RETRY_MS);
 
 /** A certificate that is already due when it arrives points to a wrong clock, and must not be reordered in a loop. */
 export function renewalTime(notBeforeMs: number, notAfterMs: number, nowMs: number): number {
   const dueAtMs = Math.round(notBeforeMs + (notAfterMs - notBeforeMs) * RENEWAL_LIFETIME_FRACTION);
-  return dueAtMs <= nowMs ? nowMs + RETRY_MS_MAX : Math.max(dueAtMs, nowMs + RETRY_MS);
+  return dueAtMs <= nowMs ? nowMs + MAX_RETRY_MS : Math.max(dueAtMs, nowMs + RETRY_MS);
 }
 
 /** What to order, and from which CA. */
@@ -93,6 +93,7 @@ type SharedCommand = Timed<
     | { type: 'Order'; terms: AcmeTerms }
     | { type: 'StopOrdering' }
     | { type: 'BeginAttempt'; expected: OrderVersion; gateway: string }
+    /** `askedAtMs` is the retry time that the CA requested. */
     | { type: 'FailAttempt'; expected: OrderVersion; problem: string; askedAtMs: number }
     | { type: 'CompleteAttempt'; expected: OrderVersion; certificate: SharedCertificate; dueAtMs: number }
   )

@@ -67,21 +67,21 @@ function moveLine(view: DataView, from: number, to: number): void {
 
 /** Skips characters outside the alphabet (RFC 2045 §6.8). Padding ends a group, so concatenated encodings decode correctly. */
 export function* decodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  const slow = new Base64Decoder();
+  const slowDecoder = new Base64Decoder();
   let rest = Buffer.alloc(0);
   let joined = rest; // Reused for every chunk, and never yielded.
   for (const chunk of chunks) {
     let buffer = asBuffer(chunk);
     if (rest.length > 0) {
       const sizeBytes = rest.length + chunk.length;
-      if (joined.length < sizeBytes) joined = Buffer.allocUnsafe(chunk.length + LINE_REST_MAX);
+      if (joined.length < sizeBytes) joined = Buffer.allocUnsafe(chunk.length + PARTIAL_LINE_BYTES_MAX);
       joined.set(rest);
       joined.set(chunk, rest.length);
       buffer = joined.subarray(0, sizeBytes);
     }
     let at = 0;
     while (at < buffer.length) {
-      const run = slow.isBetweenGroups ? findUniformLines(buffer, at) : null;
+      const run = slowDecoder.isBetweenGroups ? findUniformLines(buffer, at) : null;
       const decoded = run === null ? null : nativeDecode(buffer, at, run);
       if (decoded !== null) {
         yield decoded;
@@ -90,21 +90,22 @@ export function* decodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Arra
       }
       const lf = buffer.indexOf(0x0a, at);
       // Hold back a line that may continue in the next chunk, so that the fast path stays available.
-      if (lf === -1 && buffer.length - at < LINE_REST_MAX) break;
-      // All of a run that failed is decoded here. Trying it again from each of its lines would take quadratic time.
-      const end = run !== null ? at + run.sizeBytes : lf === -1 ? buffer.length : lf + 1;
-      const bytes = slow.decode(buffer.subarray(at, end));
+      if (lf === -1 && buffer.length - at < PARTIAL_LINE_BYTES_MAX) break;
+      // Decode the whole failed run here. Retrying it from each of its lines would take quadratic time.
+      const lineEnd = lf === -1 ? buffer.length : lf + 1;
+      const end = run !== null ? at + run.sizeBytes : lineEnd;
+      const bytes = slowDecoder.decode(buffer.subarray(at, end));
       if (bytes.length > 0) yield bytes;
       at = end;
     }
     rest = Buffer.from(buffer.subarray(at));
   }
-  const last = Buffer.concat([slow.decode(rest), slow.finish()]);
+  const last = Buffer.concat([slowDecoder.decode(rest), slowDecoder.finish()]);
   if (last.length > 0) yield last;
 }
 
 /** The line length limit of RFC 5321 §4.5.3.1.6. Longer partial lines are not held back. */
-const LINE_REST_MAX = 1_000;
+const PARTIAL_LINE_BYTES_MAX = 1_000;
 
 interface Run {
   readonly lines: number;

@@ -264,11 +264,11 @@ export class DelimiterReader {
     let start = line;
     if (start > notBefore && this.#octet(start - 1) === 0x0a) start -= 1;
     if (start < line && start > notBefore && this.#octet(start - 1) === 0x0d) start -= 1;
-    const hasLineFeed = this.#octet(lf) === 0x0a;
+    const lineEnd = this.#octet(lf) === 0x0a ? lf + 1 : lf;
     const closeEnd = text.endsWith('\r') ? lf - 1 : lf;
     return {
       start,
-      end: closes ? closeEnd : hasLineFeed ? lf + 1 : lf,
+      end: closes ? closeEnd : lineEnd,
       boundary: closes ? name.slice(0, -2) : name,
       closes,
     };

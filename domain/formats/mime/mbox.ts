@@ -33,7 +33,7 @@ export function isMbox(start: Buffer): boolean {
 const isEmpty = (line: Buffer | null): boolean =>
   line !== null && line.at(-1) === LF && (line.length === 1 || (line.length === 2 && line[0] === 0x0d));
 
-/** The messages of a file for which `isMbox` holds, without separators and quoting. Null stands for one above `bytesMax`. */
+/** Yields the messages of an mbox file without separators and quoting, or null for one above `bytesMax`. */
 export function* readMboxMessages(
   chunks: Iterable<Buffer>,
   quoting: MboxQuoting,

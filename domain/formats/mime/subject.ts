@@ -37,7 +37,7 @@ const BRACKETED = /[[［]([^[\]［］]{1,200})[\]］]/gu;
 /** An opening square bracket whose text ends at another, or never. A password can contain one: `[pw:ab[c]`. */
 const UNCLOSED = /[[［]([^[\]［］]{1,200})(?=[[［]|$)/gu;
 /** A word such as `#secure` or `#secure#`. */
-const HASHED = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
+const HASHTAG = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
 /** A word of which one brace is missing or mistyped, as in `{secure` and `[secure}`. */
 const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
 /** The same for square brackets, as in `[secure` and `(secure]`. A Chinese keyboard types them as `【】`. */
@@ -51,7 +51,7 @@ const valueWords = (text: string): string[] =>
     .split(',')
     .filter((item) => item.includes(':'))
     .map(itemWord);
-const hashedWord = (text: string): string => `#${normalizeCommand(text)}`;
+const hashtagWord = (text: string): string => `#${normalizeCommand(text)}`;
 
 /**
  * Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, `{c` or `c}` as `{c`, and `#d` as
@@ -66,7 +66,7 @@ export function findCommandCandidates(subject: string): string[] {
       ...new Set([bracketedWord(text), ...text.split(',').map(itemWord)]),
     ]),
     ...[...subject.matchAll(UNCLOSED)].flatMap(([, text = '']) => valueWords(text)),
-    ...[...subject.matchAll(HASHED)].map(([, text = '']) => hashedWord(text)),
+    ...[...subject.matchAll(HASHTAG)].map(([, text = '']) => hashtagWord(text)),
     ...[...halfBraced].map(([, opened, closed = '']) => `{${normalizeCommand(opened ?? closed)}`),
     ...[...halfBracketed].map(([, opened, closed = '']) => `[${normalizeCommand(opened ?? closed)}`),
   ];
@@ -104,7 +104,7 @@ function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): str
   const rest = removeUnclosedValue(subject, commands)
     .replace(COMMAND, (match, word: string) => (isCommand(normalizeCommand(word), commands) ? '' : match))
     .replace(BRACKETED, (match, text: string) => removeListItems(match, text, commands))
-    .replace(HASHED, (match, word: string) => (commands.has(hashedWord(word)) ? '' : match));
+    .replace(HASHTAG, (match, word: string) => (commands.has(hashtagWord(word)) ? '' : match));
   return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
 }
 

@@ -11,7 +11,7 @@ export function latin1Text(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
 
-const WESTERN = new TextDecoder('windows-1252');
+const WINDOWS_1252_DECODER = new TextDecoder('windows-1252');
 
 /**
  * Decodes a header field as mail clients do: as UTF-8 (RFC 6532), otherwise as Windows-1252. Never throws; isolated
@@ -22,7 +22,7 @@ export function decodeFieldText(bytes: Uint8Array): string {
   const latin1 = latin1Text(bytes);
   if (isAscii(latin1)) return latin1;
   const buffer = Buffer.from(latin1.replace(Q_WORD, escapeRawOctets), 'latin1');
-  return looksLikeUtf8(buffer) ? buffer.toString('utf8') : WESTERN.decode(buffer);
+  return looksLikeUtf8(buffer) ? buffer.toString('utf8') : WINDOWS_1252_DECODER.decode(buffer);
 }
 
 const looksLikeUtf8 = (buffer: Buffer): boolean => /[^\0-\x7f\ufffd]/.test(buffer.toString('utf8'));

@@ -120,7 +120,7 @@ function compileText(pattern: string): Matcher {
   return (value) => matches(toComparable(value));
 }
 
-/** Also tests the original value, because an expression may look for characters that `comparable` removes. */
+/** Also tests the original value, because an expression may look for characters that `toComparable` removes. */
 function compileTextRegExp(pattern: string): Matcher | null {
   const matches = compileRegExp(pattern);
   if (!matches) return null;

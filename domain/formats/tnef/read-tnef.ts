@@ -67,6 +67,8 @@ const TEXT_ATTRIBUTES: readonly number[] = [
   ATTRIBUTE.attachTitle,
   ATTRIBUTE.attachTransportName,
 ];
+/** By PidTagRecipientType. */
+const RECIPIENT_ROLES: Readonly<Record<number, OutlookRecipient['role']>> = { 1: 'to', 2: 'cc', 3: 'bcc' };
 const GUESSED_TEXT = 'text in an unknown code page';
 
 interface RawAttachment {
@@ -124,14 +126,14 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
     properties,
     text: decodeAttribute(ATTRIBUTE.body),
     codePage,
-    notRead: unconverted,
+    unconverted,
     budget,
   });
   return {
     messageClass: properties.text(PROPERTY.messageClass) || decodeAttribute(ATTRIBUTE.messageClass),
     subject: properties.text(PROPERTY.subject) || decodeAttribute(ATTRIBUTE.subject),
     ...body,
-    files: files.flatMap((raw) => toOutlookFiles(raw, { budget, depth, notRead: unconverted, objects })),
+    files: files.flatMap((raw) => toOutlookFiles(raw, { budget, depth, unconverted, objects })),
     recipients,
     properties,
     unconverted,
@@ -162,13 +164,13 @@ function applyAttachmentAttribute(
 interface ReadContext {
   readonly budget: TnefBudget;
   readonly depth: number;
-  readonly notRead: string[];
+  readonly unconverted: string[];
   readonly objects: Buffer[];
 }
 
 function toOutlookFiles(
   { title, content, properties }: RawAttachment,
-  { budget, depth, notRead: unconverted, objects }: ReadContext,
+  { budget, depth, unconverted, objects }: ReadContext,
 ): OutlookFile[] {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
@@ -196,12 +198,12 @@ interface RawBody {
   readonly properties: MapiProperties;
   readonly text: string;
   readonly codePage: number;
-  readonly notRead: string[];
+  readonly unconverted: string[];
   readonly budget: TnefBudget;
 }
 
 function readBody(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
-  const { properties, codePage, notRead: unconverted, budget } = raw;
+  const { properties, codePage, unconverted, budget } = raw;
   const text = properties.text(PROPERTY.body) || raw.text;
   const html = readHtml(properties, codePage);
   if (html !== null) return { text, html };
@@ -245,7 +247,7 @@ function readRecipients(data: Buffer, codePage: number): OutlookRecipient[] {
     recipients.push({
       name: properties.text(PROPERTY.displayName),
       address: address.includes('@') ? address : '',
-      role: type === 2 ? 'cc' : type === 3 ? 'bcc' : 'to',
+      role: RECIPIENT_ROLES[type] ?? 'to',
     });
   }
   return recipients;

@@ -48,7 +48,7 @@ const PLAIN: RtfStyle = { bold: false, italic: false, underline: false, struck: 
 const DEPTH_MAX = 1_000;
 
 /** [MSFT-RTF] "Font table": \fcharset to code page. */
-const FONT_PAGES: Readonly<Record<number, number>> = {
+const FONT_CODE_PAGES: Readonly<Record<number, number>> = {
   0: 1252,
   77: 10000,
   128: 932,
@@ -67,9 +67,9 @@ const FONT_PAGES: Readonly<Record<number, number>> = {
 };
 /** The default and symbol charsets, which have no code page of their own. */
 const NEUTRAL_CHARSETS = [1, 2];
-const UNKNOWN_PAGE = -1;
+const UNKNOWN_CODE_PAGE = -1;
 /** [MSFT-RTF] "Character set". */
-const DOCUMENT_PAGES: Readonly<Record<string, number>> = { mac: 10000, pc: 437, pca: 850 };
+const DOCUMENT_CODE_PAGES: Readonly<Record<string, number>> = { mac: 10000, pc: 437, pca: 850 };
 
 const CHARACTERS: Readonly<Record<string, string>> = {
   lquote: '‘',
@@ -293,7 +293,7 @@ export class RtfReader {
     const isOn = parameter !== 0;
     const { style } = state;
     if (word === 'ansicpg') this.#codePage = parameter || WESTERN_CODE_PAGE;
-    else if (Object.hasOwn(DOCUMENT_PAGES, word)) this.#codePage = DOCUMENT_PAGES[word]!;
+    else if (Object.hasOwn(DOCUMENT_CODE_PAGES, word)) this.#codePage = DOCUMENT_CODE_PAGES[word]!;
     else if (word === 'cpg' && parameter && state.destination === 'fonts')
       this.#fonts.set(state.font, parameter);
     else if (word === 'uc') state.fallbackLength = Math.max(0, parameter ?? 1);
@@ -316,7 +316,9 @@ export class RtfReader {
   }
 
   #fontCodePage(charset: number): number {
-    return NEUTRAL_CHARSETS.includes(charset) ? this.#codePage : (FONT_PAGES[charset] ?? UNKNOWN_PAGE);
+    return NEUTRAL_CHARSETS.includes(charset)
+      ? this.#codePage
+      : (FONT_CODE_PAGES[charset] ?? UNKNOWN_CODE_PAGE);
   }
 
   #handleStructureWord(word: string): void {
@@ -352,7 +354,7 @@ export class RtfReader {
     const fontCodePage = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
     const codePage = fontCodePage ?? this.#codePage;
     this.hasGuessedText ||= this.#isVisible() && isCharsetGuessed(codePage, octets);
-    this.#write(decodeCodePage(codePage === UNKNOWN_PAGE ? this.#codePage : codePage, octets));
+    this.#write(decodeCodePage(codePage === UNKNOWN_CODE_PAGE ? this.#codePage : codePage, octets));
   }
 
   #isVisible(): boolean {

@@ -89,7 +89,7 @@ export function unpackWinmail(
   const budget = createTnefBudget();
   let hasUnread = false;
   for (const [i, tnefPart] of tnefParts.entries()) {
-    const result = i < FILES_MAX ? unpackTnefPart(octets, tnefPart, settings, budget) : TOO_MANY;
+    const result = i < FILES_MAX ? unpackTnefPart(octets, tnefPart, settings, budget) : TOO_MANY_FILES;
     notes.push(result.note);
     changes.push(...result.changes);
     hasUnread ||= result.changes.length === 0;
@@ -125,7 +125,7 @@ interface Unpacked {
   readonly retained?: OutlookMessage;
 }
 
-const TOO_MANY = leftUnchanged(`the message has more than ${FILES_MAX} winmail.dat files`);
+const TOO_MANY_FILES = leftUnchanged(`the message has more than ${FILES_MAX} winmail.dat files`);
 
 function applyChanges(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];

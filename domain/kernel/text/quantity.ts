@@ -9,8 +9,6 @@ interface Dimension {
 }
 
 const KB = 1024; // Binary, as in the admin UI, Exchange and nginx.
-const DAY = DAY_MS;
-
 const unitAliases = (names: string, size: number): Record<string, number> =>
   Object.fromEntries(names.split(' ').map((name) => [name, size]));
 
@@ -31,8 +29,8 @@ const TIME: Dimension = {
     ...unitAliases('s sec second seconds', 1000),
     ...unitAliases('m min minute minutes', 60_000),
     ...unitAliases('h hour hours', HOUR_MS),
-    ...unitAliases('d day days', DAY),
-    ...unitAliases('w week weeks', 7 * DAY),
+    ...unitAliases('d day days', DAY_MS),
+    ...unitAliases('w week weeks', 7 * DAY_MS),
   },
   noun: 'duration',
   examples: '30s, 5m, 4h or 5d',

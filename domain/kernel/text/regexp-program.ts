@@ -10,8 +10,11 @@ export type Assertion = '^' | '$' | '\\b' | '\\B';
 /** `next` is the index of the following state. */
 export type State =
   | { readonly kind: 'character'; readonly matches: (character: string) => boolean; next: number }
+  /** A split: continues in both states. */
   | { readonly kind: 'both'; first: number; second: number }
+  /** A zero-width assertion about the current position. */
   | { readonly kind: 'here'; readonly assertion: Assertion; next: number }
+  /** The accepting state. */
   | { readonly kind: 'found' };
 
 export interface Program {
@@ -94,7 +97,8 @@ export function compileProgram(
     if (!match) return part;
     const [, sign, min = '0', comma, max = ''] = match;
     if (sign !== undefined) return repeat(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
-    return repeat(part, Number(min), comma === undefined ? Number(min) : max === '' ? null : Number(max));
+    if (comma === undefined) return repeat(part, Number(min), Number(min));
+    return repeat(part, Number(min), max === '' ? null : Number(max));
   }
 
   /** A null `max` means unbounded. */

@@ -21,10 +21,10 @@ export const block = (head: string, lines: readonly string[]): string[] => [
  * omits rule-scoped connectors unless they are requested explicitly.
  */
 function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
-  const scoped = kind === 'OutboundConnector' ? ' -IsTransportRuleScoped $true' : '';
+  const scopeParameter = kind === 'OutboundConnector' ? ' -IsTransportRuleScoped $true' : '';
   return [
     `$name = ${powerShellValue(name)}`,
-    `$found = @(Get-${kind}${scoped} -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name })`,
+    `$found = @(Get-${kind}${scopeParameter} -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name })`,
   ];
 }
 

@@ -121,7 +121,9 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       ],
     },
   ];
-  const isNeeded = ({ id }: GoogleStep): boolean =>
-    id === 'incoming' ? mx === 'cloud' : id === 'relay' ? relays : true;
+  const isNeeded = ({ id }: GoogleStep): boolean => {
+    if (id === 'incoming') return mx === 'cloud';
+    return id !== 'relay' || relays;
+  };
   return steps.filter(isNeeded);
 }

@@ -82,8 +82,10 @@ export type CloudServerRefusal =
   'already-there' | 'unknown' | 'malformed' | 'in-use' | 'not-tested' | 'no-certificate' | 'old-word-counts';
 
 export interface KnownCloudServer {
+  /** The server exists and has not been removed. */
   readonly status: 'here';
   readonly settings: CloudSettings;
+  /** The secret tokens. */
   readonly words: Readonly<Partial<Record<TokenUse, CloudTokenVersions>>>;
   readonly certificate: CloudCertificate | null;
   /** When each test last passed. Changing a setting that the test depends on clears the entry. */
@@ -119,9 +121,14 @@ export const cloudServerDecider: Decider<
       if (state.status === 'here') return refuse('already-there');
       const settings = cloudSettingsSchema.safeParse(command.settings);
       if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
-      const tokenEvents = TOKEN_USES.map((use): CloudServerEvent => {
-        return { type: 'CloudWordSet', use, word: pickTokenFields(command.words[use]), at };
-      });
+      const tokenEvents = TOKEN_USES.map(
+        (use): CloudServerEvent => ({
+          type: 'CloudWordSet',
+          use,
+          word: pickTokenFields(command.words[use]),
+          at,
+        }),
+      );
       return accept<CloudServerEvent>(
         { type: 'CloudServerSet', settings: settings.data, at },
         ...tokenEvents,
@@ -197,7 +204,8 @@ export const cloudServerDecider: Decider<
         const { names } = event.certificate;
         const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
         const { arrival } = state.passed;
-        const passed = isRenewed ? state.passed : arrival === undefined ? {} : { arrival };
+        const arrivalOnly: KnownCloudServer['passed'] = arrival === undefined ? {} : { arrival };
+        const passed = isRenewed ? state.passed : arrivalOnly;
         return { ...state, certificate: event.certificate, passed };
       }
       case 'CloudTestPassed':

@@ -54,7 +54,7 @@ function compileCondition(
 }
 
 /** Features that depend on each other: disabling one also disables the others. */
-const IMPLIED: Partial<Record<OptionalFeature, readonly OptionalFeature[]>> = {
+const IMPLIED_FEATURES: Partial<Record<OptionalFeature, readonly OptionalFeature[]>> = {
   BDAT: ['CHUNKING', 'BINARYMIME'],
   CHUNKING: ['BDAT', 'BINARYMIME'],
 };
@@ -65,11 +65,11 @@ function compileRule(rule: ConnectionRule): CompiledRule {
   const acceptsRecipient = compileList(recipients);
   const isForbidden = received.forbidden ? compileSubstrings(received.forbidden) : null;
   const { connection, connectionDeferred, sender, recipient, tooManyHops, forbiddenHop } = POLICY_REJECTIONS;
+  const connectRejection = rule.connect === 'refuse' ? connection : connectionDeferred;
   return {
     rule,
-    connection:
-      rule.connect === undefined ? null : rule.connect === 'refuse' ? connection : connectionDeferred,
-    disabledFeatures: new Set(without.flatMap((feature) => [feature, ...(IMPLIED[feature] ?? [])])),
+    connection: rule.connect === undefined ? null : connectRejection,
+    disabledFeatures: new Set(without.flatMap((feature) => [feature, ...(IMPLIED_FEATURES[feature] ?? [])])),
     checkSender(address) {
       // Delivery reports must get through (RFC 5321 §4.5.5) unless a rule rejects them explicitly.
       const isAccepted = address === null ? !senders.refused?.includes(NULL_SENDER) : acceptsSender(address);
@@ -83,8 +83,8 @@ function compileRule(rule: ConnectionRule): CompiledRule {
   };
 }
 
-function compileList({ allowed, refused: rejection }: NonNullable<ConnectionRule['senders']>): Matcher {
-  const [isAllowed, isRefused] = [allowed, rejection].map((patterns) => {
+function compileList({ allowed, refused }: NonNullable<ConnectionRule['senders']>): Matcher {
+  const [isAllowed, isRefused] = [allowed, refused].map((patterns) => {
     const addressPatterns = patterns?.filter((pattern) => pattern !== NULL_SENDER) ?? [];
     return addressPatterns.length === 0 ? null : compilePatterns(addressPatterns, 'address');
   });

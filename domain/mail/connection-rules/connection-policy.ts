@@ -2,6 +2,8 @@
  * The connection policy: the ordered connection rules and the global receive limits.
  *
  * Each is replaced as a whole, so that no message is ever checked against a partial change.
+ *
+ * Stream `door`.
  */
 import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';

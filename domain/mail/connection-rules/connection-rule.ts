@@ -39,21 +39,21 @@ export type OptionalFeature = (typeof OPTIONAL_FEATURES)[number];
 
 const text = z.string().trim().min(1).max(1000);
 /** A single value is accepted in place of a list. */
-const listOf = <T extends z.ZodType>(entry: T) =>
+const oneOrMany = <T extends z.ZodType>(entry: T) =>
   z.preprocess(
     (value) => (value === undefined || Array.isArray(value) ? value : [value]),
     z.array(entry).min(1).max(ENTRIES_MAX),
   );
 const isRange = (value: string): boolean =>
   [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((schema) => schema.safeParse(value).success);
-const ranges = listOf(text.refine(isRange, FIELD_MESSAGES.ipRangeExpected));
+const ranges = oneOrMany(text.refine(isRange, FIELD_MESSAGES.ipRangeExpected));
 const toUpperCase = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
 
 const addresses = z.strictObject({
   /** Only these addresses are accepted. */
-  allowed: listOf(text).optional(),
+  allowed: oneOrMany(text).optional(),
   /** These addresses are rejected, even if `allowed` matches them. */
-  refused: listOf(text).optional(),
+  refused: oneOrMany(text).optional(),
 });
 
 const perMinute = z.number().int().min(1).max(1_000_000);
@@ -64,15 +64,15 @@ const ruleSchema = z.strictObject({
   /** Client addresses (CIDR). For this and the next three conditions, absent means any. */
   peers: ranges.optional(),
   /** Names of listeners in `sealgate.yaml`. */
-  listeners: listOf(text).optional(),
+  listeners: oneOrMany(text).optional(),
   /** The local address that the client connected to (CIDR). */
   localAddresses: ranges.optional(),
-  localPorts: listOf(z.number().int().min(1).max(65_535)).optional(),
+  localPorts: oneOrMany(z.number().int().min(1).max(65_535)).optional(),
 
   /** `later` rejects with a temporary error. If absent, the client may connect. */
   connect: z.enum(['refuse', 'later']).optional(),
   /** Features that are neither offered nor accepted. */
-  without: listOf(z.preprocess(toUpperCase, z.enum(OPTIONAL_FEATURES))).optional(),
+  without: oneOrMany(z.preprocess(toUpperCase, z.enum(OPTIONAL_FEATURES))).optional(),
   /** The connection must be encrypted before a mail transaction starts. */
   tls: z.literal('required').optional(),
   senders: addresses.optional(),
@@ -82,7 +82,7 @@ const ruleSchema = z.strictObject({
       /** A message with more `Received` fields than this is rejected. */
       most: z.number().int().min(1).max(1000).optional(),
       /** A message is rejected if a `Received` field contains one of these texts, such as a server's name or address. */
-      forbidden: listOf(text).optional(),
+      forbidden: oneOrMany(text).optional(),
     })
     .optional(),
   dns: dnsChecksSchema.optional(),

@@ -69,6 +69,7 @@ export type DeviceRefusal =
   'already-exists' | 'unknown' | 'malformed-name' | 'malformed' | 'shared-name' | 'too-many' | 'no-such-time';
 
 export interface KnownDevice {
+  /** The device exists and has not been removed. */
   readonly status: 'here';
   readonly settings: DeviceSettings;
   /** At most two, newest first. */

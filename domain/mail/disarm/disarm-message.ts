@@ -187,17 +187,14 @@ function buildPartHeader(part: MimeEntity, type: string, charset: string | null,
   const name = originalName === '' ? '' : `${originalName}${suffix}`;
   const disposition = part.header.fields.find((field) => field.key === 'content-disposition');
   const isInline = suffix === '' && name === '';
+  const inlineFields = isInline && disposition !== undefined ? [terminatedField(disposition)] : [];
   return Buffer.concat([
     ...otherFields,
     structuredField(
       'Content-Type',
       formatParameterised(type, charset === null ? [] : [['charset', charset]]),
     ),
-    ...(isInline
-      ? disposition === undefined
-        ? []
-        : [terminatedField(disposition)]
-      : [attachmentDisposition(name)]),
+    ...(isInline ? inlineFields : [attachmentDisposition(name)]),
     structuredField('Content-Transfer-Encoding', 'base64'),
     asciiBytes('\r\n'),
   ]);

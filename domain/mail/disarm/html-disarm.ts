@@ -178,7 +178,7 @@ const withoutScheme = (address: string): string =>
 const defang = (address: string): string =>
   address.replace(/\.(?=[\p{L}\p{N}])/gu, '[.]').replaceAll('://', '[:]//');
 
-/** Clients make links of web addresses in text. */
+/** Mail clients turn URLs in text into links. */
 function defangUrls(text: string): string {
   const decoded = text.replace(REFERENCE, (reference) => {
     const character = decodeReferences(reference);
@@ -194,6 +194,6 @@ function defangUrls(text: string): string {
 const escapeCharacter = (character: string): string => `&#${character.charCodeAt(0)};`;
 const escapeAll = (text: string): string => text.replace(/[<>"'`&]/g, escapeCharacter);
 
-/** Character references stay what they are: in text they never become markup. */
+/** Leaves character references intact, because in text they never become markup. */
 const escapeText = (text: string): string =>
   text.replace(/[<>"'`]|&(?!(?:#\d{1,7}|#x[0-9a-f]{1,6}|[a-z][a-z0-9]{1,31});)/gi, escapeCharacter);

@@ -45,9 +45,11 @@ export function restoreHeader(
   const scheme = wrapped === null ? detectScheme(payload) : 'wrapped';
   const inner = scheme === null ? [] : payload.header.fields.filter((field) => !isNeverProtected(field.key));
   const fromMismatch = inner.length === 0 ? null : findFromMismatch(outer, inner);
-  const trusted = fromMismatch === null || isSigner(fromMismatch.inner, signerAddresses);
-  const fromInner = inner.filter((field) => trusted || (field.key !== 'from' && field.key !== 'sender'));
-  const replaced = new Set(fromInner.map((field) => field.key));
+  const isFromTrusted = fromMismatch === null || isSigner(fromMismatch.inner, signerAddresses);
+  const restoredFields = inner.filter(
+    (field) => isFromTrusted || (field.key !== 'from' && field.key !== 'sender'),
+  );
+  const replaced = new Set(restoredFields.map((field) => field.key));
   const retained = outer.fields.filter((field) => {
     if (isContentField(field) || field.key === 'hp-outer') return false;
     if (isTrace(field.key) || isStructural(field.key)) return true;
@@ -56,13 +58,13 @@ export function restoreHeader(
     // message always needs a From, so the outer one is kept if there is no trusted inner one.
     const isOrigin = field.key === 'from' || field.key === 'sender';
     const isComplete = scheme === 'hp' || scheme === 'wrapped';
-    return !isComplete || !isUserFacing(field.key) || (isOrigin && !(trusted && replaced.has('from')));
+    return !isComplete || !isUserFacing(field.key) || (isOrigin && !(isFromTrusted && replaced.has('from')));
   });
   const hasVersion = retained.some((field) => field.key === 'mime-version');
   const fields = Buffer.concat([
     ...retained.map(terminatedField),
     ...(hasVersion ? [] : [structuredField('MIME-Version', '1.0')]),
-    ...fromInner.map(terminatedField),
+    ...restoredFields.map(terminatedField),
     ...contentFieldsWithoutHp(payload),
   ]);
   return { fields, payload, scheme, confidential: findConfidentialFields(outer, inner), fromMismatch };
@@ -124,10 +126,10 @@ function findConfidentialFields(outer: Header, inner: readonly HeaderField[]): s
 export function contentFieldsWithoutHp(payload: MimeEntity): Uint8Array[] {
   const { value, parameters } = payload.contentType;
   const hasHpParameters = parameters.has('hp') || parameters.has('protected-headers');
-  let first = true;
+  let isFirst = true;
   return payload.header.fields.filter(isContentField).map((field) => {
-    if (!hasHpParameters || field.key !== 'content-type' || !first) return terminatedField(field);
-    first = false;
+    if (!hasHpParameters || field.key !== 'content-type' || !isFirst) return terminatedField(field);
+    isFirst = false;
     const retained = [...parameters].filter(([name]) => name !== 'hp' && name !== 'protected-headers');
     return structuredField(field.name, formatParameterised(value, retained));
   });

@@ -19,7 +19,7 @@ interface QuarantineCause {
 
 /** The finding and the stored reason, the more informative one first. Null if nothing was found. */
 export function describeQuarantineFinding({
-  reason: stored,
+  reason: storedReason,
   rule,
   findings = [],
 }: QuarantineCause): Reason | null {
@@ -29,10 +29,10 @@ export function describeQuarantineFinding({
     reason('content.inQuarantine', { found: findingReasons(finding), rule: finding.rule }),
   );
   const isRedundant =
-    stored === 'content-unreadable'
+    storedReason === 'content-unreadable'
       ? findings.some(({ unreadable }) => unreadable.length > 0)
-      : stored === 'held by rule' && findings.some((finding) => finding.rule === rule);
+      : storedReason === 'held by rule' && findings.some((finding) => finding.rule === rule);
   if (isRedundant) return joinReasons(found);
-  const cause = failureReason(stored);
+  const cause = failureReason(storedReason);
   return joinReasons(rule === undefined || isOverride ? [cause, ...found] : [...found, cause]);
 }

@@ -100,7 +100,8 @@ function insertIntoHtml(html: string, { text, link, label }: BodyNotice, positio
   const body = markup.search(/<body[\s>]/i);
   const start = body === -1 ? findHeadEnd(markup) : endOfTag(markup, body, true) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
-  const at = position === 'top' ? start : closing === start ? end : closing;
+  const bottom = closing === start ? end : closing;
+  const at = position === 'top' ? start : bottom;
   return `${html.slice(0, at)}${noticeHtml}${html.slice(at)}`;
 }
 

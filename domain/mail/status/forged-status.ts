@@ -11,7 +11,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { HeaderEdit } from '../headers/rewrite.ts';
 import { SUBJECT_TAGS } from './subject-tags.ts';
 
-/** The fields that are kept if `hasOurStatus` has verified the status. */
+/** The fields that are kept if `hasGatewayStatus` has verified the status. */
 const STATUS_FIELDS = ['x-sealgate-status', 'x-sealgate-report', 'subject'];
 
 /**
@@ -23,13 +23,13 @@ export function stripForged(entity: MimeEntity, isStatusVerified = false): Heade
   for (const field of entity.header.fields) {
     const { start, end } = field;
     if (isStatusVerified && STATUS_FIELDS.includes(field.key)) continue;
-    if (looksLikeOurName(field.name)) edits.push({ kind: 'delete', start, end });
+    if (looksLikeProductName(field.name)) edits.push({ kind: 'delete', start, end });
     const subject = field.key === 'subject' ? removeForgedTags(field.value) : null;
     if (subject !== null) edits.push({ kind: 'replace', start, end, bytes: textField('Subject', subject) });
   }
   // Some clients treat a malformed line (with a NUL or a space in the name) as a field.
   for (const { start, end, raw } of entity.header.malformed) {
-    if (looksLikeOurName(decodeFieldText(raw.subarray(0, NAME_OCTETS_MAX))))
+    if (looksLikeProductName(decodeFieldText(raw.subarray(0, NAME_OCTETS_MAX))))
       edits.push({ kind: 'delete', start, end });
   }
   return edits;
@@ -41,10 +41,10 @@ export const hasForgedTag = ({ fields }: Header): boolean =>
 /** Only the start of a line, where a field name would be, is searched. */
 const NAME_OCTETS_MAX = 200;
 
-const OUR_NAME = toSkeleton('Sealgate');
+const PRODUCT_NAME = toSkeleton('Sealgate');
 
 /** `text` is a field name, or the start of a line that a client might treat as a field. */
-const looksLikeOurName = (text: string): boolean => toSkeleton(text).includes(OUR_NAME);
+const looksLikeProductName = (text: string): boolean => toSkeleton(text).includes(PRODUCT_NAME);
 
 /** The decoded subject without tags that look like ours; null when there is none. */
 function removeForgedTags(value: string): string | null {
@@ -53,7 +53,7 @@ function removeForgedTags(value: string): string | null {
   return stripped === decoded ? null : sanitizeLine(stripped);
 }
 
-const OUR_TAGS = new Set(Object.values(SUBJECT_TAGS).flat().map(toSkeleton));
+const GATEWAY_TAGS = new Set(Object.values(SUBJECT_TAGS).flat().map(toSkeleton));
 /** These phrases alone would mislead a reader, whatever else is in the brackets. */
 const TRUST_PHRASES = [
   'signature valid',
@@ -97,5 +97,5 @@ function removeTags(text: string): string {
 function isTag(parts: readonly string[]): boolean {
   const skeleton = joinSkeleton(parts);
   if (skeleton.length === 0 || skeleton.length > SKELETON_MAX) return false;
-  return OUR_TAGS.has(skeleton) || TRUST_PHRASES.some((phrase) => skeleton.includes(phrase));
+  return GATEWAY_TAGS.has(skeleton) || TRUST_PHRASES.some((phrase) => skeleton.includes(phrase));
 }

@@ -181,7 +181,7 @@ function macInput(line: string, report: string, { fields }: Header): Uint8Array 
  * Whether a gateway with the same key added the status to this very message, as when a content scanner hands a message
  * back. `mac` is the same as for `statusEdits`.
  */
-export async function hasOurStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
+export async function hasGatewayStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
   const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
     fieldsNamed(header, name),
   );

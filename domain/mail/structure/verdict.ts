@@ -109,7 +109,9 @@ export type LayerReport =
 
 /** Protected content that the gateway left untouched, and why. */
 export interface UnprocessedContent {
+  /** The kind of protection. */
   readonly what: 'encrypted' | 'signed';
+  /** The reason it was not processed. */
   readonly why:
     | 'beside-html' // if it were decrypted, an attacker's HTML could exfiltrate the text (EFAIL)
     | 'in-html'
@@ -124,6 +126,7 @@ export interface Verdict {
   readonly left?: readonly UnprocessedContent[];
   /** `valid` and `gateway` require that the deciding signature has that outcome and covers the whole message. */
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
+  /** `opened` means decrypted. */
   readonly encryption: 'opened' | 'not-opened' | 'none';
   readonly signer: SignerIdentity | null;
   readonly problem: SignatureProblem | null;
@@ -170,20 +173,21 @@ export function computeVerdict(
     trusted ?? others.findLast((layer) => layer.onBehalf) ?? bySender ?? others.at(-1) ?? signed.at(-1);
   // Nor must a signature that anyone could have added.
   const broken = others.findLast(({ problem }) => problem === 'bytes-altered' || problem === 'revoked');
-  const result = closest?.unconfirmed ? (broken ?? closest) : closest;
+  const deciding = closest?.unconfirmed ? (broken ?? closest) : closest;
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUndecrypted =
     encrypted.some((layer) => layer.outcome !== 'opened') || left.some(({ what }) => what === 'encrypted');
+  const encryptionIfDecrypted = encrypted.length === 0 ? 'none' : 'opened';
   return {
     layers,
     ...(left.length > 0 ? { left } : {}),
-    signature: trustedOutcome ?? (result ? 'not-verified' : 'none'),
-    encryption: hasUndecrypted ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
-    signer: result?.signer ?? null,
-    problem: trusted ? null : (result?.problem ?? (result ? 'part-only' : null)),
-    ...(result?.unconfirmed && { unconfirmed: result.unconfirmed }),
-    ...(result?.onBehalf && !trusted ? { onBehalf: true } : {}),
-    ...(result?.timeStamp && { timeStamp: result.timeStamp }),
+    signature: trustedOutcome ?? (deciding ? 'not-verified' : 'none'),
+    encryption: hasUndecrypted ? 'not-opened' : encryptionIfDecrypted,
+    signer: deciding?.signer ?? null,
+    problem: trusted ? null : (deciding?.problem ?? (deciding ? 'part-only' : null)),
+    ...(deciding?.unconfirmed && { unconfirmed: deciding.unconfirmed }),
+    ...(deciding?.onBehalf && !trusted ? { onBehalf: true } : {}),
+    ...(deciding?.timeStamp && { timeStamp: deciding.timeStamp }),
   };
 }
 

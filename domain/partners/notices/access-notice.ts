@@ -5,6 +5,7 @@ import { noticeTexts } from './notice-texts.ts';
 
 export interface AccessChange {
   readonly to: string;
+  /** The kind of change, which selects the text. */
   readonly what:
     | 'delegate'
     | 'privateDelegate'

@@ -84,7 +84,8 @@ export function formatDateRange(
     timeZone: 'UTC',
     ...(isWholeDays ? {} : { hour: '2-digit', minute: '2-digit' }),
   });
-  const lastMs = endMs === null ? startMs : isWholeDays ? endMs - DAY_MS : endMs;
+  const exclusiveMs = isWholeDays ? DAY_MS : 0;
+  const lastMs = endMs === null ? startMs : endMs - exclusiveMs;
   // Older PDF readers have no glyph for the thin spaces that Intl inserts.
   return (lastMs > startMs ? format.formatRange(startMs, lastMs) : format.format(startMs)).replace(
     /[\u2009\u202f]/g,

@@ -107,10 +107,10 @@ export function arrangeNotice(
     };
   }
   if (!isForExternalUser(kind)) return { subject: finalSubject, blocks: builtIn };
-  const opening = (ANNOUNCEMENTS.includes(kind) && fill(letterhead.mailText)) || salutation(notice);
+  const opening = (ANNOUNCEMENTS.includes(kind) && fill(letterhead.mailText)) || formatSalutation(notice);
   return {
     subject: finalSubject,
-    blocks: [...toParagraphs(opening), ...builtIn, ...toParagraphs(closing(notice, letterhead))],
+    blocks: [...toParagraphs(opening), ...builtIn, ...toParagraphs(formatClosing(notice, letterhead))],
   };
 }
 
@@ -124,12 +124,12 @@ const toParagraphs = (text: string): NoticeBlock[] =>
 /** Address books also hold entries such as `Lopez, Mia` or `Mia (client)`, which would make a poor salutation. */
 const FULL_NAME = /^\p{Lu}[\p{L}\p{M}.'’-]*(?: [\p{L}\p{M}.'’-]+){1,4}$/u;
 
-function salutation({ language, toName = '' }: Notice): string {
+function formatSalutation({ language, toName = '' }: Notice): string {
   const t = noticeTexts(language);
   return FULL_NAME.test(toName) ? t('layout.salutationByName', { name: toName }) : t('layout.salutation');
 }
 
-function closing({ language, fromName }: Notice, { company }: Letterhead): string {
+function formatClosing({ language, fromName }: Notice, { company }: Letterhead): string {
   const names = new Set([fromName ?? company, company]);
   return [noticeTexts(language)('layout.closing'), ...names].join('\n');
 }

@@ -46,11 +46,11 @@ export function noticeHtml(page: Page): string {
 <table ${TABLE} width="100%" class="page" style="background:#f1f3f5"><tr><td align="center" style="padding:12px 8px">
 <!--[if mso]><table ${TABLE} width="600"><tr><td><![endif]-->
 <table ${TABLE} width="100%" style="max-width:600px;table-layout:fixed">
-<tr>${heading(page)}</tr>
+<tr>${headingHtml(page)}</tr>
 <tr><td class="card" align="left" style="padding:20px 20px 4px;background:#ffffff;color:#1b1f24;${FONT};font-size:17px;line-height:25px;${WRAP}">
 ${blocks.map((block) => blockHtml(block, page)).join('\n')}
 </td></tr>
-${footer(letterhead)}
+${footerHtml(letterhead)}
 </table>
 <!--[if mso]></td></tr></table><![endif]-->
 </td></tr></table>
@@ -60,7 +60,7 @@ ${footer(letterhead)}
 }
 
 /** A logo stays on white in dark mode too, since most are dark on a transparent background. */
-function heading({ letterhead: { company, colour }, logoUrl }: Page): string {
+function headingHtml({ letterhead: { company, colour }, logoUrl }: Page): string {
   const style = `padding:16px 20px;${FONT};font-size:20px;line-height:26px;font-weight:bold;${WRAP}`;
   if (logoUrl === null)
     return `<td align="left" bgcolor="${colour}" style="${style};color:${contrastColour(colour)}">${escapeHtml(company)}</td>`;
@@ -111,7 +111,7 @@ function buttonHtml({ label, url, isMinor }: NoticeButton, emphasis: string | nu
   );
 }
 
-function footer(letterhead: Letterhead): string {
+function footerHtml(letterhead: Letterhead): string {
   const link = (text: string, url: string): string =>
     `<a class="muted" href="${escapeHtml(url)}" style="color:#525a66">${escapeHtml(text)}</a>`;
   const lines = [

@@ -89,7 +89,7 @@ export function extractMessageContent(root: MimeEntity, depth = 0): MessageConte
     }
     const type = entity.contentType.value;
     if (type.startsWith('multipart/') && entity.children.length > 0) {
-      if (type === 'multipart/alternative') collectBest(entity.children);
+      if (type === 'multipart/alternative') collectBestAlternative(entity.children);
       else if (type === 'multipart/related') collectRelated(entity);
       else if (type === 'multipart/signed') collect(entity.children[0]!);
       else for (const child of entity.children) collect(child);
@@ -121,7 +121,7 @@ export function extractMessageContent(root: MimeEntity, depth = 0): MessageConte
     }
   };
   /** RFC 2046 §5.1.4: the last alternative is preferred. HTML is the richest one that can be rendered. */
-  const collectBest = (children: readonly MimeEntity[]): void => {
+  const collectBestAlternative = (children: readonly MimeEntity[]): void => {
     const best =
       children.findLast((child) => containsType(child, 'text/html')) ??
       children.find((child) => containsType(child, 'text/plain'));

@@ -58,9 +58,11 @@ export type PdfPairCommand = Timed<
   | { type: 'VoidPdfPassword'; by: PdfVoidedBy }
   | { type: 'ShowPdfPassword'; password: number }
   | { type: 'RecordPdfHandOver'; password: number }
+  /** Requests that the sender be sent the password again. */
   | { type: 'AskPdfNotice' }
   /** Erases all passwords along with the partner's data. The next PDF gets a new one. */
   | { type: 'ErasePdfPasswords' }
+  /** `asked` is the version of the request that the notice fulfils. */
   | { type: 'RecordPdfNotice'; asked: number }
   | { type: 'SetPdfLanguage'; language: Language }
 >;
@@ -212,14 +214,14 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
           ...pair,
           sender,
           recipient,
-          passwords: [...endPasswords(pair.passwords, at), password],
+          passwords: [...retirePasswords(pair.passwords, at), password],
           noticeAsked: null,
         };
       }
       case 'PdfPasswordsErased':
         return { ...pair, passwords: [], language: null, noticeAsked: null };
       case 'PdfPasswordVoided':
-        return { ...pair, passwords: endPasswords(pair.passwords, event.at), noticeAsked: null };
+        return { ...pair, passwords: retirePasswords(pair.passwords, event.at), noticeAsked: null };
       case 'PdfPasswordHandedOver':
         return {
           ...pair,
@@ -239,7 +241,7 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
   },
 };
 
-function endPasswords(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {
+function retirePasswords(passwords: readonly PdfPassword[], at: Instant): PdfPassword[] {
   return passwords.map((password) => (password.until === null ? { ...password, until: at } : password));
 }
 
@@ -271,7 +273,7 @@ export function pairVisibleTo(pair: PdfPair, password: number | undefined): PdfP
  *
  * A partner who replies to an old message has just opened it with the old password and may not have the newer one. A
  * password that the partner chose invalidates all earlier ones, since they may have changed it because it was
- * compromised. A superseded password has no end of its own: its gateway used it until its merge was complete.
+ * compromised. A superseded password has no expiry: its gateway used it until its merge was complete.
  */
 export function replyPasswords(pair: PdfPair, writtenAt: Instant): readonly PdfPassword[] {
   const chosenIndex = pair.passwords.findLastIndex(({ origin }) => origin === 'chosen');

@@ -7,7 +7,7 @@ import { SMS_WORD } from '#domain/policy/commands/subject-commands.ts';
 import { countryCodeOf, parsePhoneNumber } from './phone-number.ts';
 import { allowsCountry, type NumberRules } from './sms-settings.ts';
 
-/** In the form that `withoutCommands` expects. */
+/** In the form that `removeCommands` expects. */
 export const SMS_COMMAND_WORDS: readonly string[] = [SMS_WORD, '[sms:]'];
 
 type Unusable = { readonly kind: 'invalid' | 'country-not-allowed' };

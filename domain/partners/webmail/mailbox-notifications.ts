@@ -20,6 +20,7 @@ interface Notification {
   readonly at: Instant;
 }
 
+/** Records a notification to the mailbox's owner. `everyMs` is the minimum interval between two of a kind. */
 export type NotificationCommand = { readonly type: 'TellPartner'; readonly everyMs: number } & Notification;
 export type NotificationEvent = { readonly type: 'WebmailPartnerTold' } & Notification;
 export type MailboxNotifications = Readonly<

@@ -48,11 +48,14 @@ type Confirmation = ServerResponse & {
 };
 
 export type MessageStatusCommand = Timed<
+  /** Requests a recall. */
   | ({ type: 'TakeLetterBack' } & RequestDetails)
+  /** Records a server's response to the recall. */
   | ({ type: 'AnswerForLetter' } & ServerResponse)
   | ({ type: 'WithdrawAccess' } & RequestDetails)
   | ({ type: 'SetExpiry'; untilMs: Instant } & RequestDetails)
   | ({ type: 'ConfirmAccessChange' } & Confirmation)
+  /** Assigns the sender's notification to the gateway `node`. */
   | { type: 'TellOfLetter'; what: SenderNotification; node: string }
 >;
 
@@ -70,7 +73,7 @@ interface AccessRequest extends RequestDetails {
   /** Only for an expiry. */
   readonly untilMs?: Instant;
   readonly found: Readonly<Record<string, RecallFinding>>;
-  /** Null until the servers have responded. */
+  /** The combined finding, or null until the servers have responded. */
   readonly end: RecallFinding | null;
   /** The gateway that notifies the sender. */
   readonly node: string;

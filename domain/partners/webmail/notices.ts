@@ -110,9 +110,10 @@ export function newMessageNotice(
   const code = codeText(language, input.signIn);
   if (code !== null) return { ...opening, details: `${code}\n\n${t('newMessage.unknownSender')} ${warning}` };
   if (password === 'own') return { ...opening, details: `${t('newMessage.signIn')} ${warning}` };
+  const channelKey = password === 'sms' ? 'newMessage.passwordBySms' : 'newMessage.passwordSeparately';
   const source =
     typeof password === 'string'
-      ? t(password === 'sms' ? 'newMessage.passwordBySms' : 'newMessage.passwordSeparately')
+      ? t(channelKey)
       : t('newMessage.passwordFromSender', { sender: password.sharedBy });
   const credentials = `${t('newMessage.userName', { address })} ${source}`;
   return { ...opening, details: `${credentials}\n\n${t('newMessage.unknownSender')} ${warning}` };

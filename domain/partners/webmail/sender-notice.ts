@@ -27,6 +27,7 @@ export type RecipientOutcome = Outcome & {
 /** How the message was sent to one recipient, or why it was not. */
 type Outcome =
   | { readonly kind: 'pdf' | 'webmail'; readonly password: NoticePassword }
+  /** `inside`: delivered internally. `returned`: bounced. `held`: quarantined. */
   | { readonly kind: 'inside' | 'returned' | 'held' | 'deleted' }
   | { readonly kind: 'smime' | 'openpgp' | 'tls' | 'clear'; readonly isSigned: boolean }
   /** The recipient was asked to choose a password; `until` in milliseconds since 1970. */
@@ -92,13 +93,8 @@ export function senderNotice(notice: SenderNotice): NoticeContent & { readonly f
   ].join('\n\n');
   const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
   const greeting = t('sender.greeting', { quotedSubject, date });
-  const title = t(
-    hasPasswords
-      ? 'sender.passwordSubject'
-      : isAnyEncrypted(notice)
-        ? 'sender.subject'
-        : 'sender.plainSubject',
-  );
+  const defaultTitleKey = isAnyEncrypted(notice) ? 'sender.subject' : 'sender.plainSubject';
+  const title = t(hasPasswords ? 'sender.passwordSubject' : defaultTitleKey);
   const builtIn = {
     subject: subject === '' ? title : t('subjectLine', { title, subject }),
     // The closing asks the sender not to reply, which would contradict the hint on recalling.

@@ -83,6 +83,7 @@ export type WebmailAccountCommand = Timed<
   | { type: 'ExpireWebmailInvitation' }
   /** Nobody has the private key for `publicKey`. The servers discard everything sealed to any other key. */
   | { type: 'EraseWebmailAccount'; publicKey: Base64Url }
+  /** Records that the webmail servers and the partner have been notified of the change. */
   | { type: 'RecordWebmailChangeTold'; change: number }
   /** An unused invitation is withdrawn, since no message would follow it. */
   | { type: 'SupersedeWebmailAccount' }

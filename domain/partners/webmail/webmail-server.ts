@@ -33,6 +33,7 @@ export type WebmailServerEvent = Timed<
   { type: 'WebmailServerAdded'; server: WebmailServerDetails } | { type: 'WebmailServerRemoved' }
 >;
 
+/** `here`: the server has been added and not removed. */
 export type WebmailServer =
   | { readonly status: 'absent' | 'removed' }
   | { readonly status: 'here'; readonly server: WebmailServerDetails; readonly since: Instant };

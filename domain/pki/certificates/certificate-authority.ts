@@ -41,6 +41,7 @@ export interface RevokedSerial {
   readonly notAfter: Instant;
 }
 
+/** A linked list: `line` is the newest CRL entry, and `before` holds the earlier ones. */
 export type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
 
 export type CaCommand = Timed<

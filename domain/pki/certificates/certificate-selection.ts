@@ -28,6 +28,7 @@ export interface CandidateChoice<C extends Candidate> {
   readonly inUse: C | null;
   /** Usable candidates with a different key, for an operator to resolve. */
   readonly conflicts: readonly C[];
+  /** The rejected candidates, each with its reason. */
   readonly unusable: readonly { readonly candidate: C; readonly why: UnusableReason }[];
 }
 
@@ -80,9 +81,9 @@ function unusableReason<C extends Candidate>(
 function precedes(a: Candidate, b: Candidate, keyFirstSeen: ReadonlyMap<string, number>): boolean {
   if (a.trust !== b.trust) return a.trust === 'trusted';
   const trustRecency = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
-  const key = keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
+  const keyOrder = keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
   const lifetime = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
-  const order = a.trust === 'trusted' ? [trustRecency, -lifetime] : [key, -lifetime];
+  const order = a.trust === 'trusted' ? [trustRecency, -lifetime] : [keyOrder, -lifetime];
   const first = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);
   return (first ?? 0) < 0;
 }

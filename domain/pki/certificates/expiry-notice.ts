@@ -14,6 +14,7 @@ interface ExpiringItem {
   readonly endsAt: Instant;
 }
 
+/** Records the expiring items for which a notice is being sent. */
 export type RecordExpiryNotices = Timed<{ type: 'TellEndings'; things: readonly ExpiringItem[] }>;
 
 export type ExpiryNoticesRecorded = Timed<{ type: 'EndingsTold'; things: readonly ExpiringItem[] }>;

@@ -33,6 +33,7 @@ export const groupField = ({ group }: Pick<RequestForKey, 'group'>): Pick<Reques
 
 /** When to retry, and the state needed to do so. */
 export interface RetryState {
+  /** The time of the next attempt. */
   readonly askAt: Instant;
   /** Why the attempt failed, for operators. Empty if the issuer just needs more time. */
   readonly why: string;
@@ -50,8 +51,9 @@ export type ExternalRequestCommand = Timed<
   /** Erased together with the user and the key. */
   | { type: 'EraseExternalRequest' }
   | ({ type: 'RequestExternally' } & RequestForKey)
-  /** Rejected unless the current `resume` value equals `expectedResume`. */
+  /** Defers the request. Rejected unless the current `resume` value equals `expectedResume`. */
   | ({ type: 'PutOffExternalRequest'; expectedResume: string } & RetryState)
+  /** `why` is the reason for the rejection, for operators. */
   | { type: 'RefuseExternalRequest'; why: string }
   | ({ type: 'AnswerExternalRequest' } & IssuerResponse)
 >;
@@ -109,7 +111,7 @@ export const externalRequestDecider: Decider<
     switch (command.type) {
       case 'PutOffExternalRequest': {
         const { askAt, why, resume, expectedResume } = command;
-        if (state.resume !== expectedResume) return refuse('went-on'); // For example, by a message that arrived meanwhile.
+        if (state.resume !== expectedResume) return refuse('went-on'); // Advanced by, say, a message that arrived meanwhile.
         return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
       }
       case 'RefuseExternalRequest':

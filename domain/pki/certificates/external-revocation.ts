@@ -20,6 +20,7 @@ type RevocationCommand = Timed<
 
 type RevocationEvent = Timed<
   | { type: 'ExternalRevocationConfirmed'; by: ConfirmedBy }
+  /** `why` is the error message. */
   | { type: 'ExternalRevocationFailed'; why: string; askAt: Instant }
 >;
 

@@ -32,7 +32,9 @@ export type IssuingEvent = Timed<
 >;
 
 export interface IssuingCas {
+  /** The id of the CA that issues user certificates. */
   readonly people: string;
+  /** The id of the CA that issues server certificates. */
   readonly servers: string;
   /** Every CA there has been, root first. All of them keep issuing CRLs. */
   readonly known: readonly string[];

@@ -45,6 +45,7 @@ export const ownerNoticesSetting = defineSetting({
   },
 });
 
+/** Records the expiring items whose owners are being notified. */
 export type OwnerNoticeCommand = Timed<{ type: 'TellOwners'; things: readonly OwnerItem[] }>;
 
 export type OwnerNoticeEvent = Timed<

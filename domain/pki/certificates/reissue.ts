@@ -30,10 +30,12 @@ export interface ReissuePlan {
 
 export interface ReissueFailure {
   readonly address: string;
+  /** The error message. */
   readonly why: string;
 }
 
 export type ReissueCommand = Timed<
+  /** `people` is the number of users in scope. */
   | { type: 'BeginReissue'; plan: ReissuePlan; people: number }
   | { type: 'PauseReissue'; after: 'operator' | 'first-stage' }
   | { type: 'ResumeReissue'; perMinute: number | null }
@@ -51,6 +53,7 @@ export type ReissueRefusal = 'nobody-to-do' | 'one-is-under-way' | 'none-is-unde
 
 interface ReissueStart {
   readonly plan: ReissuePlan;
+  /** The number of users in scope. */
   readonly people: number;
   readonly begunAt: Instant;
 }

@@ -22,15 +22,19 @@ export interface DomainPublication {
 }
 
 /** `follows` is the `issued` of the statement that this one was made to replace, or 0. */
-type Publish = Timed<{ type: 'PublishStatement'; publication: DomainPublication; follows: number }>;
-type Published = Timed<{
+type PublicationCommand = Timed<{
+  type: 'PublishStatement';
+  publication: DomainPublication;
+  follows: number;
+}>;
+type PublicationEvent = Timed<{
   type: 'DomainKeyPublished' | 'DomainKeyPublicationWithdrawn';
   publication: DomainPublication;
 }>;
 
 export const domainPublicationDecider: Decider<
-  Publish,
-  Published,
+  PublicationCommand,
+  PublicationEvent,
   DomainPublication | null,
   'publication-changed'
 > = {

@@ -13,6 +13,7 @@ export const keyStream = (keyId: string): string => `key/${keyId}`;
 
 export type KeyUsage = 'sign' | 'encrypt' | 'both' | 'authority';
 
+/** A user (`person`) or a CA (`authority`). */
 export type KeyOwner =
   { readonly kind: 'person'; readonly address: string } | { readonly kind: 'authority'; readonly id: string };
 

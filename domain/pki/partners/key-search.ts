@@ -24,7 +24,7 @@ export const addressPatternsSchema = z
     error: FIELD_MESSAGES.addressPatterns,
   });
 
-const common = {
+const commonFields = {
   /** A unique name, shown in the message trace and the log. */
   name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, FIELD_MESSAGES.singleLineName),
   /** The addresses to look up here. Empty means all. */
@@ -36,7 +36,7 @@ const common = {
   vouches: z.boolean().default(false),
 };
 
-const server = (scheme: string) =>
+const serverUrl = (scheme: string) =>
   z
     .string()
     .max(500)
@@ -47,21 +47,21 @@ const authority = z.string().max(100_000).nullable().default(null);
 
 export const keySourceSchema = z.discriminatedUnion('kind', [
   /** The partner's own web server (Web Key Directory). */
-  z.strictObject({ kind: z.literal('wkd'), ...common }),
+  z.strictObject({ kind: z.literal('wkd'), ...commonFields }),
   /** The partner's own DNSSEC-signed zone (RFC 7929, RFC 8162). */
-  z.strictObject({ kind: z.literal('dane'), ...common }),
+  z.strictObject({ kind: z.literal('dane'), ...commonFields }),
   z.strictObject({
     kind: z.literal('hkp'),
-    ...common,
-    server: server('(?:hkps?|https?)'),
+    ...commonFields,
+    server: serverUrl('(?:hkps?|https?)'),
     authority,
   }),
   /** A server like keys.openpgp.org, which publishes only keys with a verified address. */
-  z.strictObject({ kind: z.literal('vks'), ...common, server: server('https?'), authority }),
+  z.strictObject({ kind: z.literal('vks'), ...commonFields, server: serverUrl('https?'), authority }),
   z.strictObject({
     kind: z.literal('ldap'),
-    ...common,
-    server: server('ldaps?'),
+    ...commonFields,
+    server: serverUrl('ldaps?'),
     startTls: z.boolean().default(false),
     authority,
     /** The search base. If empty, the server's naming contexts are used. */

@@ -39,6 +39,7 @@ export interface EvaluatedRule {
   readonly rule: string;
   /** A matching rule decides, unless an operator released the message despite it. */
   readonly holds: boolean;
+  /** An operator released the message despite this rule. */
   readonly isLetPast: boolean;
   /** The rule is in monitor mode, so evaluation continues even if it matches. */
   readonly isMonitor?: true;
@@ -81,15 +82,18 @@ function evaluate(
   recipient: RecipientFacts,
   definitions: Definitions,
 ): EvaluatedCondition {
-  const members = (list: readonly Condition[]): EvaluatedCondition[] =>
+  const evaluateAll = (list: readonly Condition[]): EvaluatedCondition[] =>
     list.map((member) => evaluate(member, mail, recipient, definitions));
   const holds = compileCondition(condition, definitions)(mail, recipient);
-  if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
-  if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
-  if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
+  if ('all' in condition) return { group: 'all', holds, members: evaluateAll(condition.all) };
+  if ('any' in condition) return { group: 'any', holds, members: evaluateAll(condition.any) };
+  if ('not' in condition) return { group: 'not', holds, members: evaluateAll([condition.not]) };
   const { definition, operand } = getDefinition(condition);
-  const saw = definition.describeValue(mail, recipient, operand, definitions);
-  const truncated = saw.length <= VALUE_CHARS_MAX ? saw : `${saw.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
+  const testedValue = definition.describeValue(mail, recipient, operand, definitions);
+  const truncated =
+    testedValue.length <= VALUE_CHARS_MAX
+      ? testedValue
+      : `${testedValue.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
   if (!('content' in condition)) return { condition, holds, saw: truncated };
   const { search, match } = contentTest(condition.content, definitions);
   const undecided = match(recipient) === 'perhaps' && ({ isUndecided: true } as const);

@@ -1,4 +1,4 @@
-/** Decides whether a word in a subject is a misspelling of a command. Words have the form that `markedWords` returns. Pure. */
+/** Decides whether a word in a subject is a misspelling of a command. Words have the form that `findCommandCandidates` returns. Pure. */
 
 /** `commandWords` are all the words of one command. */
 export function isMisspelling(typed: string, commandWords: readonly string[]): boolean {

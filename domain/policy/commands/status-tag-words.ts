@@ -13,12 +13,12 @@ const TAGS = [en, de, nl, fr].map(({ subjectTags }) => subjectTags);
 const toBracketedWord = (text: string): string => `[${normalizeCommand(text)}]`;
 const ENCRYPTED_WORDS = new Set(TAGS.map(({ encrypted }) => toBracketedWord(encrypted)));
 
-/** The words that `markedWords` finds in the tags. */
+/** The words that `findCommandCandidates` finds in the tags. */
 export const STATUS_TAG_WORDS: ReadonlySet<string> = new Set(
   TAGS.flatMap((tags) => Object.values(tags).flatMap((phrase) => phrase.split(',').map(toBracketedWord))),
 );
 
-/** Among the words of a subject, this stands for a typed tag. `markedWords` never returns it. */
+/** Among the words of a subject, this stands for a typed tag. `findCommandCandidates` never returns it. */
 export const TYPED_TAG = '{encrypted}';
 
 /** Among the words of a subject, this says that it belongs to a reply or forward, and may have been written by somebody else. */

@@ -21,7 +21,7 @@ export const typoTarget = (word: string): string | null => (word.startsWith(TYPO
 export const isTypoCommand = (words: string | readonly string[]): boolean =>
   [words].flat().some((word) => typoTarget(word) !== null);
 
-/** `words` are the `markedWords` of the subject, if the sender is allowed to use commands. */
+/** `words` are the subject's command candidates, if the sender is allowed to use commands. */
 export function commandFacts(
   words: readonly string[],
   commands: Commands,

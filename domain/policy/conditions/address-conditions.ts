@@ -5,12 +5,12 @@ import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
 import {
+  booleanCondition,
   type ConditionDefinition,
-  choice,
+  choiceCondition,
   type DescribeValue,
   type Test,
   text,
-  yesNo,
 } from './condition-kind.ts';
 import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
@@ -41,7 +41,7 @@ const isSenderEnrolled = (mail: MailFacts, recipient: RecipientFacts): boolean =
   mail.senderEnrolled && !recipient.senderIsOther;
 
 export const ADDRESS_CONDITIONS = {
-  direction: choice({
+  direction: choiceCondition({
     since: 1,
     options: ['outgoing', 'incoming', 'internal'],
     test: (operand) => (mail, recipient) => getDirection(mail.zone, recipient.isOurs) === operand,
@@ -57,7 +57,7 @@ export const ADDRESS_CONDITIONS = {
     test: (matches) => (_mail, recipient) => matches(recipient.address),
     describeValue: (_mail, { address }) => address,
   }),
-  possible: choice({
+  possible: choiceCondition({
     since: 1,
     requiredSchema: (operand) => (operand === 'webmail' ? 3 : 1),
     options: ['smime', 'openpgp', 'pdf', 'webmail', 'none'],
@@ -67,15 +67,15 @@ export const ADDRESS_CONDITIONS = {
         operand === 'none' ? !possible.smime && !possible.openpgp : possible[operand] === true,
     describeValue: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
   }),
-  pdfPassword: yesNo({
+  pdfPassword: booleanCondition({
     since: 1,
     isTrue: (_mail, recipient) => recipient.hasPdfPassword,
   }),
-  webmailAccount: yesNo({
+  webmailAccount: booleanCondition({
     since: 3,
     isTrue: (_mail, recipient) => recipient.hasWebmailAccount === true,
   }),
-  enrolled: choice({
+  enrolled: choiceCondition({
     since: 1,
     options: ['sender', 'recipient'],
     test: (operand) => (mail, recipient) =>
@@ -86,15 +86,15 @@ export const ADDRESS_CONDITIONS = {
         ...(recipient.enrolled ? ['recipient'] : []),
       ].join(', '),
   }),
-  senderIsOurs: yesNo({
+  senderIsOurs: booleanCondition({
     since: 1,
     isTrue: (mail, recipient) => mail.senderIsOurs && !recipient.senderIsOther,
   }),
-  nullSender: yesNo({
+  nullSender: booleanCondition({
     since: 1,
     isTrue: (mail) => mail.sender === null,
   }),
-  isBounce: yesNo({
+  isBounce: booleanCondition({
     since: 2,
     isTrue: (mail) => mail.isBounce,
   }),

@@ -94,17 +94,36 @@ function compileFilesTest(
   operand: AttachmentOperand,
   { lists }: Definitions,
 ): (attachments: MailFacts['attachments']) => boolean {
-  const name = operand.name === undefined ? null : compileOperand(operand.name, 'text', lists);
-  const type = operand.type === undefined ? null : compileOperand(operand.type, 'text', lists);
+  const matchesName = operand.name === undefined ? null : compileOperand(operand.name, 'text', lists);
+  const matchesType = operand.type === undefined ? null : compileOperand(operand.type, 'text', lists);
   return (attachments) => {
-    if (operand.any !== undefined && attachments.length > 0 !== operand.any) return false;
+    const hasAttachments = attachments.length > 0;
+    if (operand.any !== undefined && hasAttachments !== operand.any) return false;
     if (operand.countOver !== undefined) {
       const files = attachments.filter(({ isPackage, isInside }) => !isPackage && !isInside);
       if (files.length <= operand.countOver) return false;
     }
-    if (!name && !type) return true;
-    return attachments.some((file) => (!name || name(file.name)) && (!type || type(file.type)));
+    if (!matchesName && !matchesType) return true;
+    return attachments.some(
+      (file) => (!matchesName || matchesName(file.name)) && (!matchesType || matchesType(file.type)),
+    );
   };
+}
+
+/** The files that the condition tests: with their detected types if it uses those and they are known. */
+function listTestedFiles(
+  { attachments, detectedFiles }: MailFacts,
+  recipient: RecipientFacts,
+  { detectedType }: AttachmentOperand,
+): MailFacts['attachments'] {
+  if (detectedType === undefined || !(detectedFiles || recipient.detectedFiles)) return attachments;
+  // The names of decrypted files are content.
+  const decryptedFiles = (recipient.detectedFiles ?? []).map((file) => ({ ...file, name: '' }));
+  return [...(detectedFiles ?? []), ...decryptedFiles].map((file) => ({
+    ...file,
+    type: file.detectedType,
+    isOpaque: file.detectedType === '',
+  }));
 }
 
 export const attachment: ConditionDefinition<AttachmentOperand> = {
@@ -125,19 +144,8 @@ export const attachment: ConditionDefinition<AttachmentOperand> = {
     const matches = compileFilesTest(operand, definitions);
     return ({ attachments }) => matches(attachments);
   },
-  describeValue: ({ attachments, detectedFiles }, recipient, { detectedType }) =>
-    (detectedType !== undefined && (detectedFiles || recipient.detectedFiles)
-      ? // The names of decrypted files are content.
-        [
-          ...(detectedFiles ?? []),
-          ...(recipient.detectedFiles ?? []).map((file) => ({ ...file, name: '' })),
-        ].map((file) => ({
-          ...file,
-          type: file.detectedType,
-          isOpaque: file.detectedType === '',
-        }))
-      : attachments
-    )
+  describeValue: (mail, recipient, operand) =>
+    listTestedFiles(mail, recipient, operand)
       .map(
         ({ name, type, isOpaque }) => `${name || '–'} (${type || '?'}${isOpaque ? ', content unknown' : ''})`,
       )

@@ -55,12 +55,12 @@ export interface ConditionDefinition<Operand> {
 
 export const text = z.string().min(1).max(1000);
 
-interface YesNoSpec {
+interface BooleanSpec {
   readonly since: number;
   readonly isTrue: Test;
 }
 
-export const yesNo = ({ since, isTrue }: YesNoSpec): ConditionDefinition<boolean> => ({
+export const booleanCondition = ({ since, isTrue }: BooleanSpec): ConditionDefinition<boolean> => ({
   since,
   schema: z.boolean(),
   test: (operand) => (mail, recipient) => isTrue(mail, recipient) === operand,
@@ -78,7 +78,7 @@ interface ChoiceSpec<Option extends string> {
   readonly describeValue: DescribeValue;
 }
 
-export const choice = <const Option extends string>(
+export const choiceCondition = <const Option extends string>(
   spec: ChoiceSpec<Option>,
 ): ConditionDefinition<Option> => ({
   since: spec.since,

@@ -8,8 +8,8 @@ import { findingReasons, totalCount } from '../content-facts.ts';
 import type { RecipientFacts } from '../facts.ts';
 import { formatReason, type Reason, reason, reasonList } from '../reasons.ts';
 import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
+import { contentQueryProblems, resolveContentQuery } from './raw-content-query.ts';
 import type { Definitions } from './rule-set-definitions.ts';
-import { contentQueryProblems, resolveContentQuery } from './written-content-query.ts';
 
 const PLACES = ['subject', 'body', 'attachments'] as const satisfies Place[];
 
@@ -24,7 +24,7 @@ const schema = z.strictObject({
   atLeast: z.number().int().min(1).max(COUNT_MAX).optional(),
   /** Default: everywhere. */
   in: z.array(z.enum(PLACES)).min(1).max(PLACES.length).optional(),
-  /** Applies if a part cannot be read and the others have too few hits. It has no default, so that nobody overlooks it. */
+  /** Applies if a part is unreadable and the others have too few hits. Deliberately has no default. */
   unreadable: z.enum(['match', 'no-match', 'hold']),
 });
 

@@ -9,7 +9,7 @@ import { KEY_COMMAND_NAMES } from '../commands/key-commands.ts';
 import { AUTH_RESULTS, type AuthResult, type CheckResults } from '../mail-authentication.ts';
 import { reason } from '../reasons.ts';
 import { attachment } from './attachment-condition.ts';
-import { type ConditionDefinition, choice, text, yesNo } from './condition-kind.ts';
+import { booleanCondition, type ConditionDefinition, choiceCondition, text } from './condition-kind.ts';
 import { content } from './content-condition.ts';
 import { compileOperand, operandProblems, quoteWarnings, splitPatterns } from './named-lists.ts';
 import { time } from './time-condition.ts';
@@ -19,7 +19,7 @@ import { time } from './time-condition.ts';
  * negation always does, so a rule against forgery should test for `fail`.
  */
 const authenticationCondition = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
-  choice({
+  choiceCondition({
     since: 2,
     options: ['fail', ...AUTH_RESULTS.filter((word) => word !== 'fail')],
     test:
@@ -139,31 +139,31 @@ export const MESSAGE_CONDITIONS = {
   subjectContains,
   content,
   command,
-  protectedConversation: yesNo({
+  protectedConversation: booleanCondition({
     since: 8,
     isTrue: (mail) => mail.conversation !== undefined,
   }),
-  isEncrypted: yesNo({
+  isEncrypted: booleanCondition({
     since: 1,
     isTrue: (mail) => mail.isEncrypted,
   }),
-  isSigned: yesNo({
+  isSigned: booleanCondition({
     since: 1,
     isTrue: (mail) => mail.isSigned,
   }),
-  isCalendar: yesNo({
+  isCalendar: booleanCondition({
     since: 1,
     isTrue: (mail) => mail.isCalendar,
   }),
   sizeOver,
   attachment,
-  priority: choice({
+  priority: choiceCondition({
     since: 1,
     options: ['high', 'normal', 'low'],
     test: (operand) => (mail) => mail.priority === operand,
     describeValue: (mail) => mail.priority,
   }),
-  sensitivity: choice({
+  sensitivity: choiceCondition({
     since: 1,
     options: ['personal', 'private', 'company-confidential'],
     test: (operand) => (mail) => mail.sensitivity === operand,
@@ -174,7 +174,7 @@ export const MESSAGE_CONDITIONS = {
   time,
   listener,
   submittedBy,
-  peerTls: yesNo({
+  peerTls: booleanCondition({
     since: 1,
     isTrue: (mail) => mail.peerTls,
   }),

@@ -14,7 +14,7 @@ export interface KnownFacts {
   readonly commands?: ReadonlySet<string>;
 }
 
-const definite = (isMatch: boolean): PartialMatch => (isMatch ? 'always' : 'never');
+const toDefiniteMatch = (isMatch: boolean): PartialMatch => (isMatch ? 'always' : 'never');
 export const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
   perhaps: 'perhaps',
@@ -37,14 +37,15 @@ export function partialMatch(condition: Condition, known: KnownFacts): PartialMa
     if (results.includes('always')) return 'always';
     return results.includes('perhaps') ? 'perhaps' : 'never';
   }
-  if ('direction' in condition && known.direction) return definite(condition.direction === known.direction);
-  if ('command' in condition && known.commands) return definite(known.commands.has(condition.command));
+  if ('direction' in condition && known.direction)
+    return toDefiniteMatch(condition.direction === known.direction);
+  if ('command' in condition && known.commands) return toDefiniteMatch(known.commands.has(condition.command));
   if ('recipient' in condition && known.recipient) {
     const { address, lists } = known.recipient;
     const cache = matcherCache.get(lists) ?? new Map<Condition, Matcher>();
     const matches = cache.get(condition) ?? compileOperand(condition.recipient, 'address', lists);
     matcherCache.set(lists, cache.set(condition, matches));
-    return definite(matches(address));
+    return toDefiniteMatch(matches(address));
   }
   return 'perhaps';
 }

@@ -18,7 +18,7 @@ const GENERAL_KINDS = [
 const isGeneralKind = (condition: SingleCondition): boolean =>
   GENERAL_KINDS.some((kind) => kind in condition);
 
-/** Whether the condition describes mail at large, as `isBounce: false` does, not particular senders, recipients or content. */
+/** Whether the condition is generic, like `isBounce: false`, rather than about specific addresses or content. */
 function isGeneral(condition: Condition): boolean {
   if (flattenConditions(condition).every(isGeneralKind)) return true;
   return 'not' in condition

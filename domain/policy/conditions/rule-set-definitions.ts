@@ -28,7 +28,7 @@ export const definitionSchemas = {
 type RawDefinitions = z.infer<z.ZodObject<typeof definitionSchemas>>;
 
 export interface Definitions {
-  /** The words that trigger each command, normalised by `commandWord`. */
+  /** The words that trigger each command, normalised by `normalizeCommand`. */
   readonly commands: Readonly<Record<string, readonly string[]>>;
   readonly lists: NamedLists;
   readonly days: NamedDays;

@@ -57,7 +57,7 @@ const CARD_ISSUERS = [
   String.raw`(?:50(?:18|20|38)|5893|6304|6759|676[1-3])\d{12,15}`, // Maestro
 ];
 
-const words = (text: string): string[] => text.split(/,\s+/);
+const splitLabels = (text: string): string[] => text.split(/,\s+/);
 
 export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   // Only the start: the country determines the length.
@@ -74,7 +74,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     usual: /^\d+$|^\d{4}(?:[ .-]{1,3}\d+)*(?: ?-?\n[> ]*\d+(?:[ .-]\d+)*)?$/,
     range: new RegExp(`^(?:${CARD_ISSUERS.join('|')})$`),
     labels:
-      words(`card, cards, cardholder, creditcard*, cc number, cc no, pan, visa, mastercard, amex, american express,
+      splitLabels(`card, cards, cardholder, creditcard*, cc number, cc no, pan, visa, mastercard, amex, american express,
       maestro, *kreditkarte*, karte, kartennummer, kartennr, kaart, kaartnummer, carte, cb`),
   },
   'us-ssn': {
@@ -83,7 +83,9 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     usual: /^\d{3}-\d\d-\d{4}$|^SSN/i,
     length: 9,
     range: /(?<!0000)$/,
-    labels: words('*ssn, ssnnumber, *socialsecurity*, ssns, ss, social security, soc sec, taxpayer id*, tin'),
+    labels: splitLabels(
+      '*ssn, ssnnumber, *socialsecurity*, ssns, ss, social security, soc sec, taxpayer id*, tin',
+    ),
   },
   'uk-nhs': {
     digitsMin: 10,
@@ -91,7 +93,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     // With hyphens, or outside the ranges of England and Wales, it is more likely a North American telephone number.
     usual: /^[467]\d\d \d{3} \d{4}$|^NHS/i,
     range: /^(?!(\d)\1{9})/,
-    labels: words('nhs, *nhsno, *nhsnum*, national health service, chi number, chi no, h c number'),
+    labels: splitLabels('nhs, *nhsno, *nhsnum*, national health service, chi number, chi no, h c number'),
   },
   'uk-nino': {
     digitsMin: 6,
@@ -101,14 +103,14 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     usual: /^[A-Z]{2}[\d -]+[A-D]$/,
     // Words that are not a prefix, as in "on 12.03.24".
     range: /^(?!(?:ON|AT|BY|TO|NO|AM|AN|OP|LE|OR|AS|NR)\d{6}$)/,
-    labels: words('nino, national insurance, ni number, ni no, ni'),
+    labels: splitLabels('nino, national insurance, ni number, ni no, ni'),
   },
   'de-kvnr': {
     digitsMin: 9,
     candidate: anyOf(String.raw`[A-Za-z][ \-]?(?:\d{9}|${grouped(3, 3, 3)}|${boxed(9)})`),
     usual: /^[A-Z]\d{9}$/,
     labels:
-      words(`kvnr, kv nr, kv nummer, *versichertennummer*, *versichertennr, versicherten nr, versicherten id,
+      splitLabels(`kvnr, kv nr, kv nummer, *versichertennummer*, *versichertennr, versicherten nr, versicherten id,
       vers nr, krankenversicherung*, krankenkasse*, egk, gesundheitskarte, health insurance`),
   },
   'de-svnr': {
@@ -118,7 +120,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     ),
     usual: /[A-Z]/,
     labels:
-      words(`svnr, sv nr, sv nummer, rvnr, rv nr, rv nummer, vsnr, sozialversicherung*, rentenversicherung*,
+      splitLabels(`svnr, sv nr, sv nummer, rvnr, rv nr, rv nummer, vsnr, sozialversicherung*, rentenversicherung*,
       versicherungsnummer, social security`),
   },
   'nl-bsn': {
@@ -127,7 +129,8 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     usual: /^\d{4}\.\d\d\.\d{3}$|^BSN/i,
     length: 9,
     range: /^(?!00)/,
-    labels: words(`*bsn, bsns, *bsnnummer, bsnnr, burgerservicen*, burger service nummer, sofinummer, sofi,
+    labels:
+      splitLabels(`*bsn, bsns, *bsnnummer, bsnnr, burgerservicen*, burger service nummer, sofinummer, sofi,
       citizen service number`),
   },
   'ch-ahv': {
@@ -135,14 +138,15 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     candidate: anyOf(String.raw`756(?:${GROUP_SEPARATOR}?\d){10}`),
     certain: /^756\.\d{4}\.\d{4}\.\d\d$/,
     usual: /^756(?:\d{10}|[ .-]\d{4}[ .-]\d{4}[ .-]\d\d)$/,
-    labels: words(`ahv, ahvn, ahvnr, ahvnummer, avs, navs, oasi, sozialversicherung*, versichertennummer,
+    labels:
+      splitLabels(`ahv, ahvn, ahvnr, ahvnummer, avs, navs, oasi, sozialversicherung*, versichertennummer,
       social security`),
   },
 };
 
 /** Labels of other numbers that look similar, in English, German, Dutch and French. */
 export const OTHER_LABELS: readonly string[] =
-  words(`order, po, invoice, inv, ref, reference, ticket, case, tracking,
+  splitLabels(`order, po, invoice, inv, ref, reference, ticket, case, tracking,
   parcel, shipment, consignment, booking, transaction, serial, s n, imei, ean, gtin, isbn, sku, part, item, article,
   model, batch, lot, customer, contract, employee, amount, total, tel, telephone, phone, mobile, mob, cell, fax, call,
   call us on, call me on, call me at, office, direct, bestell*, auftrag*, rechnung*, sendung*, paket*, artikel*,

@@ -122,15 +122,15 @@ function findCandidates(
   return candidates;
 }
 
-const ibanRests = new Map<number, RegExp>();
+const ibanTailPatterns = new Map<number, RegExp>();
 
 function ibanEnd(text: string, from: number, head: string, checks: NumberChecks): number | null {
   const length = checks.ibanLength(head.replace(/^IBAN/, '').slice(0, 2).toUpperCase());
   if (length === null) return null;
   const rest =
-    ibanRests.get(length) ??
+    ibanTailPatterns.get(length) ??
     new RegExp(String.raw`(?:${GROUP_SEPARATOR}?[A-Za-z\d]){${length - 4}}(?!\d)`, 'y');
-  ibanRests.set(length, rest);
+  ibanTailPatterns.set(length, rest);
   rest.lastIndex = from;
   return rest.test(text) ? rest.lastIndex : null;
 }

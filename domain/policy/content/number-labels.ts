@@ -23,8 +23,8 @@ interface Heading {
   readonly hasDetector: boolean;
 }
 
-const NEAR = 300;
-const AFTER = 32;
+const NEAR_CHARS_MAX = 300;
+const TRAILING_LABEL_CHARS_MAX = 32;
 const DELIMITERS = ['\t', ';', '|', ','];
 /** The text allowed between a label and its number: the rest of the word, "number", punctuation, a dialling code. */
 const LEAD_IN =
@@ -90,7 +90,7 @@ export class NumberLabels {
       this.#lastNamed.get(detector) ?? -Infinity,
       this.#lastListed.get(detector) ?? -Infinity,
     );
-    return start + this.#window.offset - last <= NEAR ? 'near' : 'none';
+    return start + this.#window.offset - last <= NEAR_CHARS_MAX ? 'near' : 'none';
   }
 
   /** A label stays in force through a list of valid numbers, however long. */
@@ -114,7 +114,7 @@ export class NumberLabels {
     const { text, offset } = this.#window;
     if (!text.startsWith(' (', end) && text[end] !== '_' && text[end] !== '^') return false;
     const next = this.#labels[this.#passed];
-    return next?.kind === detector && next.end - offset - end <= AFTER;
+    return next?.kind === detector && next.end - offset - end <= TRAILING_LABEL_CHARS_MAX;
   }
 
   #passTo(position: number): void {

@@ -30,7 +30,7 @@ function isCopyAsProtected(copy: Copy, other: Copy): boolean {
   );
 }
 
-const weakness = (methods: readonly SignInMethod[] = []): number =>
+const signInWeakness = (methods: readonly SignInMethod[] = []): number =>
   SIGN_IN_METHODS.indexOf(weakestSignIn(methods));
 
 function isProtectedAsWell(protection: Protection, other: Protection): boolean {
@@ -41,7 +41,7 @@ function isProtectedAsWell(protection: Protection, other: Protection): boolean {
   const strength = ({ encrypt }: Protection): number => (encrypt === null ? 0 : METHOD_STRENGTH[encrypt]);
   return (
     strength(protection) >= strength(other) &&
-    (other.encrypt === null || weakness(protection.signIn) <= weakness(other.signIn)) &&
+    (other.encrypt === null || signInWeakness(protection.signIn) <= signInWeakness(other.signIn)) &&
     (protection.sign !== null || other.sign === null || protection.encrypt === 'webmail') &&
     (other.timeStamp === undefined || protection.timeStamp === other.timeStamp) &&
     (!other.toClient || protection.toClient === true) &&

@@ -47,7 +47,10 @@ export type RuleSetLookup = (recipient: string) => CompiledRuleSet;
 export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past: overriddenRules, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((party) => [party.address, party]));
-  const planOne = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan =>
+  const planForRecipient = (
+    recipient: RecipientFacts,
+    others: ReadonlyMap<string, RecipientFacts>,
+  ): RecipientPlan =>
     planWithFirstDecision(ruleSetFor(recipient.address), recipient, overriddenRules, (ruleSet) =>
       applyRules(ruleSet, recipient, others),
     );
@@ -59,23 +62,23 @@ export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): Recipient
     const planFor = (facts: RecipientFacts): RecipientPlan =>
       planWithConversation(ruleSet, mail, facts, overriddenRules, others);
     const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
-    const view = { ruleSet, mail: effectiveFacts(mail, planned), recipient, overriddenRules, others };
+    const delegateView = { ruleSet, mail: effectiveFacts(mail, planned), recipient, overriddenRules, others };
     const complete = planTlsFallback(
-      planDelegates(planKeys(planned, mail, recipient), view),
+      planDelegates(planKeys(planned, mail, recipient), delegateView),
       mail,
       recipient,
     );
-    return withMonitors(complete, view);
+    return withMonitors(complete, delegateView);
   };
   const hasFailures = [...others.values()].some((party) => allFailedLookups(party).length > 0);
-  const assumed = hasFailures
+  const othersWithKeys = hasFailures
     ? new Map([...others].map(([address, party]) => [address, withKeysAssumed(party)]))
     : null;
   const planBeforeScan = (recipient: RecipientFacts): RecipientPlan => {
     if (isPortalCopy) return planPortalCopy(recipient.address, ruleSetFor(recipient.address));
-    const plan = planOne(recipient, others);
-    if (!assumed) return plan;
-    const withKeys = planOne(withKeysAssumed(recipient), assumed);
+    const plan = planForRecipient(recipient, others);
+    if (!othersWithKeys) return plan;
+    const withKeys = planForRecipient(withKeysAssumed(recipient), othersWithKeys);
     const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => others.get(protectFor) ?? []);
     const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
     return planFailedLookup(plan, withKeys, failed, mail);

@@ -13,7 +13,7 @@ export interface NoticeSigning {
 }
 
 /**
- * For an email whose message, and therefore whose rule, is not at hand. It is signed only if every rule that delivers
+ * For an email whose message, and therefore whose rule, is not available. It is signed only if every rule that delivers
  * by this method signs, since a signature from a CA that the recipient does not trust causes a warning.
  */
 export function findNoticeSigning(

@@ -28,20 +28,24 @@ export function planWithFirstDecision(
   overriddenRules: readonly string[],
   planWith: (ruleSet: CompiledRuleSet) => RecipientPlan,
 ): RecipientPlan {
-  const { firstDecision: first } = recipient;
-  if (!first) return planWith(ruleSet);
-  const current = withoutServed(planWith(ruleSet), first);
+  const firstDecision = recipient.firstDecision;
+  if (!firstDecision) return planWith(ruleSet);
+  const current = withoutQueuedCopies(planWith(ruleSet), firstDecision);
   if (overriddenRules.includes(OVERRIDES.firstDecision)) return current;
-  const wasWaiting = first.encrypted.length === 0 || hasInvitationExpired(first, recipient);
+  const wasWaiting = firstDecision.encrypted.length === 0 || hasInvitationExpired(firstDecision, recipient);
   const hasLostKey = !wasWaiting && lacksKey(current);
-  if (isStopped(current) && !hasLostKey && satisfies(current, first.encrypted, first)) return current;
-  if (first.obstacle) return quarantine(current, first, recipient);
+  if (isStopped(current) && !hasLostKey && meetsRequirements(current, firstDecision.encrypted, firstDecision))
+    return current;
+  if (firstDecision.obstacle) return quarantine(current, firstDecision, recipient);
 
-  const earlier = withoutServed(planWith(compileFirstRule(ruleSet, first)), first);
-  const required = first.encrypted.length > 0 ? first.encrypted : requiredByRule(earlier, first);
-  if (!hasLostKey && satisfies(current, required, first) && !losesStripping(current, earlier)) return current;
+  const earlier = withoutQueuedCopies(planWith(compileFirstRule(ruleSet, firstDecision)), firstDecision);
+  const required =
+    firstDecision.encrypted.length > 0 ? firstDecision.encrypted : requiredByRule(earlier, firstDecision);
+  if (!hasLostKey && meetsRequirements(current, required, firstDecision) && !losesStripping(current, earlier))
+    return current;
   const canEnd = isDelivered(earlier) || (wasWaiting && lacksKey(earlier));
-  if (!canEnd || !satisfies(earlier, required, first)) return quarantine(current, first, recipient);
+  if (!canEnd || !meetsRequirements(earlier, required, firstDecision))
+    return quarantine(current, firstDecision, recipient);
   const asks = current.asks?.scan && { ...current.asks, ...earlier.asks, scan: current.asks.scan };
   return {
     ...earlier,
@@ -99,7 +103,7 @@ function hasInvitationExpired({ encrypted }: FirstDecision, { impossibleBecause 
   });
 }
 
-function withoutServed(plan: RecipientPlan, { served }: FirstDecision): RecipientPlan {
+function withoutQueuedCopies(plan: RecipientPlan, { served }: FirstDecision): RecipientPlan {
   if (!served) return plan;
   const { keysApart: _, ...rest } = plan;
   return { ...rest, copies: plan.copies.filter(({ deliverTo }) => !served.includes(deliverTo)) };
@@ -135,46 +139,48 @@ function requiredByRule(earlier: RecipientPlan, { passes }: FirstDecision): Encr
 }
 
 /** The requirement for the main copy also applies to any copy that takes its place, and there must be one. */
-function satisfies(
+function meetsRequirements(
   plan: RecipientPlan,
   required: readonly EncryptedCopy[],
   { served = [] }: FirstDecision,
 ): boolean {
   const { recipient, copies } = plan;
-  return required.every((first) => {
-    const address = first.deliverTo ?? recipient;
-    const isMain = first.deliverTo === undefined || first.isDiverted;
+  return required.every((requirement) => {
+    const address = requirement.deliverTo ?? recipient;
+    const isMain = requirement.deliverTo === undefined || requirement.isDiverted;
     const matching = copies.filter(
       ({ deliverTo }) => deliverTo === address || (isMain && deliverTo === recipient),
     );
     const isReplaced = isMain && matching.length === 0 && isDelivered(plan) && !served.includes(address);
     if (isReplaced && copies.length === 0) return false;
-    return (isReplaced ? copies : matching).every((copy) => protectsAsWell(copy, first));
+    return (isReplaced ? copies : matching).every((copy) => protectsAsWell(copy, requirement));
   });
 }
 
-function protectsAsWell({ protection, linksFiles, filesSignIn }: Copy, first: EncryptedCopy): boolean {
+function protectsAsWell({ protection, linksFiles, filesSignIn }: Copy, requirement: EncryptedCopy): boolean {
   const addsSignIn = (methods: EncryptedCopy['signIn'] = []): boolean =>
-    methods.some((method) => method !== 'password' && first.signIn?.includes(method) === false);
-  if (first.isForFiles && linksFiles) return !addsSignIn(filesSignIn);
-  return protectionLevel(protection) >= protectionLevel(first) && !addsSignIn(protection.signIn);
+    methods.some((method) => method !== 'password' && requirement.signIn?.includes(method) === false);
+  if (requirement.isForFiles && linksFiles) return !addsSignIn(filesSignIn);
+  return protectionLevel(protection) >= protectionLevel(requirement) && !addsSignIn(protection.signIn);
 }
 
 /** A new key releases the message. */
 function quarantine(
   current: RecipientPlan,
-  first: FirstDecision,
+  firstDecision: FirstDecision,
   { possible }: RecipientFacts,
 ): RecipientPlan {
-  const cause = first.obstacle ?? 'weaker';
-  const methods = first.obstacle ? [] : encryptActions(first.passes).flatMap((action) => action.methods);
+  const cause = firstDecision.obstacle ?? 'weaker';
+  const methods = firstDecision.obstacle
+    ? []
+    : encryptActions(firstDecision.passes).flatMap((action) => action.methods);
   const waitsFor = [...new Set(methods)].filter((method) => isSignMethod(method) && !possible[method]);
   return {
     recipient: current.recipient,
-    rule: first.rule,
+    rule: firstDecision.rule,
     copies: [],
     end: { kind: 'hold', reason: QUARANTINE_REASONS[cause], waitsFor, override: OVERRIDES.firstDecision },
-    reasons: [reason(`step.firstDecision.${cause}`, { rule: first.rule ?? '' })],
+    reasons: [reason(`step.firstDecision.${cause}`, { rule: firstDecision.rule ?? '' })],
   };
 }
 

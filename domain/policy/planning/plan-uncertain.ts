@@ -57,13 +57,14 @@ export function planUnderUncertainty(
       const undecidedIndex = rules.findIndex(({ searches }) =>
         searches.some(({ key }) => key === undecidedSearches[0]?.key),
       );
-      return holdForContent(plans[Math.max(undecidedIndex, 0)]!, candidates, isSearched);
+      return quarantineForContent(plans[Math.max(undecidedIndex, 0)]!, candidates, isSearched);
     }
     return undecidedSearches.length > 0
-      ? afterRelease(plans, candidates)
+      ? planAfterRelease(plans, candidates)
       : strictestForUnknownFiles(plans, candidates);
   }
-  const party = unknownParties.size > 1 ? 'both' : unknownParties.has('sender') ? 'sender' : 'recipient';
+  const singleParty = unknownParties.has('sender') ? 'sender' : 'recipient';
+  const party = unknownParties.size > 1 ? 'both' : singleParty;
   const cause = reason(`cause.directory.${party}`, { directory: unknown.directory });
   const params = { cause, rules: candidates };
   const causeText = formatReason(cause);
@@ -91,7 +92,7 @@ function withCombination(plan: RecipientPlan, { combines }: CompiledRule): Recip
 }
 
 /** The pipeline makes every search that a decision needs, so only earlier evaluations find one missing. */
-function holdForContent(
+function quarantineForContent(
   { recipient, rule, reasons, asks }: RecipientPlan,
   rules: readonly Reason[],
   isSearched: boolean,
@@ -117,7 +118,7 @@ function holdForContent(
 }
 
 /** Releasing unreadable content skips the rules that would stop it, but never one that would encrypt it. */
-function afterRelease(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
+function planAfterRelease(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
   const encrypts = ({ recipient, copies }: RecipientPlan): boolean =>
     copies.some(({ deliverTo, protection }) => deliverTo === recipient && protection.encrypt !== null);
   const plan =

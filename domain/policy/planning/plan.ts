@@ -126,7 +126,7 @@ export interface RecipientPlan {
   readonly keysApart?: readonly SignMethod[];
   /** The notifications and key generation that the rule requests. Absent if there are none. */
   readonly asks?: SideEffects;
-  /** A rule needs directory data that is missing (plan-uncertain.ts). The message first waits for it. */
+  /** A rule needs missing directory data (plan-uncertain.ts), so the message waits. `why` is the reason. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** Set to the reason if the plan depends on a failed lookup (plan-failed-lookup.ts). The plan then applies only after a wait. */
   readonly awaitsLookup?: Reason;
@@ -382,10 +382,10 @@ function endWithoutKey(
   const missing = 'recipient-key-missing';
   const end = bounceOrQuarantine(mail, missing, '');
   if (impossible === 'back-to-sender' && end.kind !== 'hold') return end;
-  const holdReason = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
+  const quarantineReason = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
   return {
     kind: 'hold',
-    reason: toClient ? holdReason.replace(missing, CLIENT_KEY_MISSING) : holdReason,
+    reason: toClient ? quarantineReason.replace(missing, CLIENT_KEY_MISSING) : quarantineReason,
     waitsFor,
   };
 }

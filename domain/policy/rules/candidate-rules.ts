@@ -79,13 +79,18 @@ export function candidateRules(
   /** The combination of the requested rules that certainly match. */
   let requested: CompiledRule | undefined;
   const possiblyRequested: CompiledRule[] = [];
-  const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
+  const filterRules = isEarly ? earlyFilter : filter;
+  const decidingRule = filterRules(ruleSet.rules, mail, recipient, (rule, facts) => {
     if (isSkipped(rule.rule, overriddenRules)) return 'on';
     const ruleSearches: ContentSearch[] = [];
-    const result = getEvaluator(
-      ruleSet,
-      rule,
-    )({ mail, recipient: facts, unknownParties, undecidedSearches: ruleSearches, isEarly });
+    const evaluate = getEvaluator(ruleSet, rule);
+    const result = evaluate({
+      mail,
+      recipient: facts,
+      unknownParties,
+      undecidedSearches: ruleSearches,
+      isEarly,
+    });
     if (result === 'never') return 'never';
     // An operator has released the message from the quarantine that this uncertainty caused.
     const isReleased =
@@ -107,10 +112,10 @@ export function candidateRules(
     else rules.push(combined);
     return result === 'always' && !isRequest ? 'end' : 'on';
   });
-  if (!last && requested) rules.push(requested);
+  if (!decidingRule && requested) rules.push(requested);
   return {
     rules,
-    hasDefiniteMatch: last !== null || requested !== undefined,
+    hasDefiniteMatch: decidingRule !== null || requested !== undefined,
     unknownParties,
     undecidedSearches,
   };
@@ -176,8 +181,7 @@ function compileEvaluator(condition: Condition, definitions: Definitions): Evalu
     };
   }
   const test = compileCondition(condition, definitions);
-  const party =
-    'group' in condition ? condition.group.of : 'attribute' in condition ? condition.attribute.of : null;
+  const party = findTestedParty(condition);
   const needsAuthentication = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in condition);
   return ({ mail, recipient, unknownParties, isEarly }) => {
     if (needsAuthentication && isEarly) return 'perhaps';
@@ -187,6 +191,12 @@ function compileEvaluator(condition: Condition, definitions: Definitions): Evalu
     unknownParties.add(party);
     return 'perhaps';
   };
+}
+
+/** The party whose directory data the condition tests, if any. */
+function findTestedParty(condition: Condition): Party | null {
+  if ('group' in condition) return condition.group.of;
+  return 'attribute' in condition ? condition.attribute.of : null;
 }
 
 /** `decisive` is the member result that short-circuits the group. */

@@ -1,7 +1,7 @@
 /**
  * Finds subject commands that would remove protection, by letting a message go out unencrypted or bypass a rule that
- * would stop it. Such commands are ignored (plan-commands.ts): senders know better than rules what needs protection,
- * but are not trusted to say what does not. Pure.
+ * would stop it. Such commands are ignored (plan-commands.ts): senders may add protection, but are not trusted to
+ * remove it. Pure.
  */
 import type { Pass } from '../actions.ts';
 import { type Condition, referencedCommands } from '../conditions/condition.ts';

@@ -1,6 +1,6 @@
 /**
  * Recognises the rules that protect a message because the message asks for it. Such a rule does not end the evaluation:
- * it is combined with the next rule that matches (combine-rules.ts), so that asking never gives less. Pure.
+ * it is combined with the next rule that matches (combine-rules.ts), so a request never reduces protection. Pure.
  */
 import type { Condition, SingleCondition } from '../conditions/condition.ts';
 import type { Rule } from './rule.ts';
@@ -30,7 +30,7 @@ function affirmedConditions(condition: Condition, isNegated = false): SingleCond
 const findRequests = (condition: Condition): SingleCondition[] =>
   affirmedConditions(condition).filter(isRequest);
 
-/** The conditions by which the rule encrypts a message for what it says, rather than for who exchanges it. */
+/** The conditions by which the rule encrypts a message for its content, rather than for its addresses. */
 export function confidentialConditions(rule: Rule): SingleCondition[] {
   if (!recipientAction(rule, 'encrypt')) return [];
   return affirmedConditions(rule.when).filter(

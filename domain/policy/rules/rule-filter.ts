@@ -29,7 +29,7 @@ interface Filtered<Rule> {
 /** Nearly every rule tests the direction, so internal and external recipients are filtered separately. */
 type BySide<Rule> = readonly [external: Filtered<Rule>, internal: Filtered<Rule>];
 
-const FEW_RULES = 8; // Up to this many, evaluating the rules again is cheaper than caching.
+const UNCACHED_RULES_MAX = 8; // Up to this many, evaluating the rules again is cheaper than caching.
 
 /** Create one filter per kind of evaluation. It caches results for as long as a message's facts are in use. */
 export function createRuleFilter<Rule>(): RuleFilter<Rule> {
@@ -46,7 +46,8 @@ export function createRuleFilter<Rule>(): RuleFilter<Rule> {
   }
 
   return (rules, mail, recipient, evaluate) => {
-    if (rules.length <= FEW_RULES) return rules.find((rule) => evaluate(rule, recipient) === 'end') ?? null;
+    if (rules.length <= UNCACHED_RULES_MAX)
+      return rules.find((rule) => evaluate(rule, recipient) === 'end') ?? null;
     const filtered = getFiltered(rules, mail, recipient.isOurs);
     for (const rule of filtered.remaining) if (evaluate(rule, recipient) === 'end') return rule;
     let reads = 0;

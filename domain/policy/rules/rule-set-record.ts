@@ -26,22 +26,22 @@ export const ruleSetStream = (organisation: string | null): string =>
  * The schema version that added all keys except `SCHEMA_1_KEYS`, commands with several words, `SCHEMA_2_ACTIONS`
  * and several action options.
  */
-const WITH_EXTENSIONS = 2;
+const EXTENSIONS_SCHEMA = 2;
 /** The schema version that added webmail. */
-const WITH_WEBMAIL = 3;
+const WEBMAIL_SCHEMA = 3;
 /**
  * The schema version that added the command forms `[secure]`, `#secure` and `~secure`. An older gateway would ignore them and send
  * the message unencrypted.
  */
-const WITH_COMMAND_FORMS = 4;
+const COMMAND_FORMS_SCHEMA = 4;
 /** The schema version that added `disabled`. An older gateway would apply a disabled rule. */
-const WITH_DISABLED_RULES = 5;
+const DISABLED_RULES_SCHEMA = 5;
 /** The schema version that added `signIn`, `expiresAfterDays` and the word `sms=`. An older gateway would let a password open every message. */
-const WITH_SIGN_IN = 6;
+const SIGN_IN_SCHEMA = 6;
 /** The schema version that added conditions on content, monitor mode, the `scan` and `route` actions and the `tls` method. */
-const WITH_CONTENT_POLICY = 7;
+const CONTENT_POLICY_SCHEMA = 7;
 /** The schema version that added `stripAutomaticMessages` and `onlyIfTrusted`. */
-const WITH_AUTOMATIC_MESSAGES = 8;
+const AUTOMATIC_MESSAGES_SCHEMA = 8;
 const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
   'forward',
@@ -51,7 +51,7 @@ const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
 ] satisfies Action['do'][]);
 /** The newest rule set schema version that this program supports. */
 export const RULE_SET_SCHEMA = Math.max(
-  WITH_AUTOMATIC_MESSAGES,
+  AUTOMATIC_MESSAGES_SCHEMA,
   ...Object.values(CONDITION_KINDS).map(({ since }) => since),
 );
 
@@ -89,9 +89,9 @@ const SCHEMA_1_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weak
 
 export const ruleSetSchemaVersion = (ruleSet: RuleSet): number =>
   Math.max(
-    ruleSet.rules.some(({ disabled }) => disabled !== undefined) ? WITH_DISABLED_RULES : 1,
+    ruleSet.rules.some(({ disabled }) => disabled !== undefined) ? DISABLED_RULES_SCHEMA : 1,
     ruleSet.contentNotices !== undefined || ruleSet.rules.some(({ monitor }) => monitor !== undefined)
-      ? WITH_CONTENT_POLICY
+      ? CONTENT_POLICY_SCHEMA
       : 1,
     (ruleSet.conversationExceptions ?? ruleSet.conversationOverride)
       ? CONDITION_KINDS.protectedConversation.since
@@ -109,10 +109,10 @@ export function vocabularySchemaVersion(ruleSet: RuleSet): number {
   return ruleSet.rules.reduce(
     (schema, rule) => Math.max(schema, ruleSchemaVersion(rule)),
     Math.max(
-      isSchema1 ? 1 : WITH_EXTENSIONS,
-      hasForms ? WITH_COMMAND_FORMS : 1,
-      words.includes(SMS_WORD) ? WITH_SIGN_IN : 1,
-      ruleSet.stripAutomaticMessages === undefined ? 1 : WITH_AUTOMATIC_MESSAGES,
+      isSchema1 ? 1 : EXTENSIONS_SCHEMA,
+      hasForms ? COMMAND_FORMS_SCHEMA : 1,
+      words.includes(SMS_WORD) ? SIGN_IN_SCHEMA : 1,
+      ruleSet.stripAutomaticMessages === undefined ? 1 : AUTOMATIC_MESSAGES_SCHEMA,
     ),
   );
 }
@@ -132,15 +132,15 @@ function ruleSchemaVersion({ when, passes }: Rule): number {
   const hasSignIn = actions.some((action) => getSignInMethods(action) || 'expiresAfterDays' in action);
   return Math.max(
     conditionSchemaVersion(when),
-    actions.some((action) => action.do === 'scan') ? WITH_CONTENT_POLICY : 1,
-    usesExtensions ? WITH_EXTENSIONS : 1,
-    actions.some((action) => action.do === 'route') ? WITH_CONTENT_POLICY : 1,
-    hasWebmail ? WITH_WEBMAIL : 1,
+    actions.some((action) => action.do === 'scan') ? CONTENT_POLICY_SCHEMA : 1,
+    usesExtensions ? EXTENSIONS_SCHEMA : 1,
+    actions.some((action) => action.do === 'route') ? CONTENT_POLICY_SCHEMA : 1,
+    hasWebmail ? WEBMAIL_SCHEMA : 1,
     actions.some((action) => action.do === 'encrypt' && action.methods.includes('tls'))
-      ? WITH_CONTENT_POLICY
+      ? CONTENT_POLICY_SCHEMA
       : 1,
-    hasSignIn ? WITH_SIGN_IN : 1,
-    actions.some((action) => 'onlyIfTrusted' in action) ? WITH_AUTOMATIC_MESSAGES : 1,
+    hasSignIn ? SIGN_IN_SCHEMA : 1,
+    actions.some((action) => 'onlyIfTrusted' in action) ? AUTOMATIC_MESSAGES_SCHEMA : 1,
   );
 }
 

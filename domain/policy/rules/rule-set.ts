@@ -76,6 +76,7 @@ export type RuleSet = z.infer<typeof ruleSetSchema>;
 /**
  * Parses a rule set and checks what the schema cannot: names, patterns and mutually exclusive actions.
  *
+ * `book` is the parsed rule set.
  * `doubts` are warnings about probable mistakes, such as a condition that can never match, or that matches no one in
  * the user directory (`directoryNames`; null skips that check). They do not make the rule set invalid, because older versions
  * accepted it.

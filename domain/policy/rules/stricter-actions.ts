@@ -47,7 +47,7 @@ function stricterMethods(current: Encrypt, later: Encrypt, isBinding: boolean): 
 const weakestStrength = ({ methods }: Encrypt): number =>
   Math.min(...methods.map((method) => METHOD_STRENGTH[method]));
 
-/** A password and an SMS code both keep out whoever can read the recipient's mailbox. A code by email does not. */
+/** Unlike an emailed code, a password or an SMS code protects against a compromised recipient mailbox. */
 export function withStricterSignIn<T extends WithSignIn>(
   current: T,
   later: WithSignIn,

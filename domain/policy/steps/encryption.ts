@@ -128,11 +128,11 @@ function chooseMethod(
   reasons: Reason[],
 ): EncryptionChoice {
   const { exactProfile } = recipient;
-  const comesBack = recipient.comesBack === true && !exactProfile;
+  const reentersGateway = recipient.comesBack === true && !exactProfile;
   let obstacle: SmsObstacle | undefined;
   for (const [i, method] of methods.entries()) {
     // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
-    if (comesBack && !isSignMethod(method) && methods.length > 1) continue;
+    if (reentersGateway && !isSignMethod(method) && methods.length > 1) continue;
     if (method === 'tls') {
       const tls = chooseTls(pass, recipient);
       if ('level' in tls) {
@@ -169,7 +169,7 @@ function chooseMethod(
       reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' });
     reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause }));
   }
-  if (comesBack && methods.some(isSignMethod)) {
+  if (reentersGateway && methods.some(isSignMethod)) {
     reasons.push(reason('step.otherOrganisation'));
     return { method: null };
   }

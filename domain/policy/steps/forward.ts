@@ -38,7 +38,7 @@ export function planForwardings(
 ): Forwarding[] {
   const action = pass.actions.find((candidate) => candidate.do === 'forward');
   // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
-  const toClient =
+  const encryptsToClient =
     mail.zone === 'outside' ||
     pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
   return canonicalAddresses(action?.to ?? []).map((address) => {
@@ -61,7 +61,8 @@ export function planForwardings(
     };
     const { deliverTo: _, ...rest } = pass;
     const applicable = pass.actions.filter(appliesToTargets);
-    const actions = recipient.isOurs && !toClient ? applicable.filter(isNotProtectionAction) : applicable;
+    const actions =
+      recipient.isOurs && !encryptsToClient ? applicable.filter(isNotProtectionAction) : applicable;
     const decrypts = pass.actions.some((candidate) => candidate.do === 'decrypt');
     return {
       address,

@@ -6,7 +6,7 @@ import type { Action, Pass } from '../actions.ts';
 import type { MailFacts, Method, RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 
-const ENDS_MESSAGE: readonly Action['do'][] = ['hold', 'delete', 'backToSender'];
+const TERMINAL_ACTIONS: readonly Action['do'][] = ['hold', 'delete', 'backToSender'];
 
 /** Changes a pass only if it could send the reply unencrypted. */
 export function protectReply(
@@ -18,12 +18,10 @@ export function protectReply(
   if (!isVisitorReply && conversation !== 'portal') return pass;
   if (recipient.isOurs || pass.deliverTo !== undefined) return pass;
   const existing = pass.actions.find((action) => action.do === 'encrypt');
-  if (
-    existing
-      ? existing.otherwise !== 'clear'
-      : pass.actions.some((action) => ENDS_MESSAGE.includes(action.do))
-  )
-    return pass;
+  const isSafe = existing
+    ? existing.otherwise !== 'clear'
+    : pass.actions.some((action) => TERMINAL_ACTIONS.includes(action.do));
+  if (isSafe) return pass;
   const { methods = ['smime', 'openpgp'] as const, headers = 'copied' } = existing ?? {};
   const encrypt: Action = {
     ...existing,

@@ -30,7 +30,8 @@ export function collectSideEffects(
   const alertTo = canonicalAddresses(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
   const makeKeys = actions.flatMap((action) => {
     if (action.do !== 'makeKeys') return [];
-    const address = action.for === 'sender' ? mail.author : recipient.isOurs ? recipient.address : null;
+    const internalRecipient = recipient.isOurs ? recipient.address : null;
+    const address = action.for === 'sender' ? mail.author : internalRecipient;
     if (address !== null) reasons.push(reason('step.generateKeys', { address }));
     else if (action.for === 'sender') reasons.push(reason('step.noKeysForSender'));
     else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));

@@ -79,7 +79,7 @@ export function withContentTemplate(
   const { rules, ...rest } = ruleSet;
   if (rules.some((rule) => rule.name === name)) return null;
   const lists = { ...ruleSet.lists };
-  const any = (['documents', 'terms'] as const).map((kind): Rule['when'] => {
+  const conditions = (['documents', 'terms'] as const).map((kind): Rule['when'] => {
     const { words, detectors, atLeast } = TEMPLATES[template][kind];
     lists[`${template}-${kind}`] ??= [...words];
     return {
@@ -103,7 +103,7 @@ export function withContentTemplate(
   const rule: Rule = {
     name,
     ...(monitor && { monitor }),
-    when: { all: [{ direction: 'outgoing' }, { any }] },
+    when: { all: [{ direction: 'outgoing' }, { any: conditions }] },
     passes: [{ actions: structuredClone([...(scan ? [scan] : []), ...actions]) }],
   };
   const isWeaker = (other: Rule): boolean =>
@@ -124,13 +124,13 @@ function defaultActions(outgoing: readonly Rule[]): Action[] {
     'sign',
   );
   const onlyIfTrusted = signs.some((sign) => sign.onlyIfTrusted);
-  const keyword = outgoing
+  const keywordAction = outgoing
     .filter(({ when }) => referencedCommands(when).includes('secure'))
     .flatMap((rule) => recipientAction(rule, 'encrypt') ?? [])
     .findLast(({ otherwise, methods }) => otherwise !== 'clear' && !methods.includes('tls'));
   return [
     { do: 'sign', form: 'clear', ...(onlyIfTrusted && { onlyIfTrusted }) },
-    keyword ?? {
+    keywordAction ?? {
       do: 'encrypt',
       methods: ['smime', 'openpgp', 'pdf'],
       otherwise: 'back-to-sender',
@@ -147,5 +147,6 @@ export function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
   const possible = rules.filter(
     (rule) => isEnforced(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
   );
-  return possible.slice(0, possible.findIndex(matchesAllOutgoing) + 1 || undefined);
+  const catchAllIndex = possible.findIndex(matchesAllOutgoing);
+  return catchAllIndex === -1 ? possible : possible.slice(0, catchAllIndex + 1);
 }

@@ -35,7 +35,7 @@ export class DataSubject {
   readonly #names: RegExp | null;
   readonly #uniqueNames: RegExp | null;
 
-  /** `isInUse` tells whether an address that resembles one of the person's has data of its own, and must be left alone. */
+  /** `isInUse` checks whether a similar address has data of its own, in which case it is left unchanged. */
   constructor(identity: Identity, pseudonym: Pseudonym, isInUse: (address: string) => boolean) {
     const addresses = new Map(
       [identity.address, ...identity.aliases].map((address) => [

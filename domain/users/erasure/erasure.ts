@@ -37,7 +37,7 @@ export type ErasedKind = (typeof ERASED_KINDS)[number];
 /** The ids to erase for each kind. Empty kinds are omitted. */
 export type Erasable = { readonly [Kind in ErasedKind]?: readonly string[] };
 
-/** What an erasure cannot or must not remove. Those in the last line occur only in erasures of earlier versions. */
+/** What an erasure cannot or must not remove. The last two occur only in erasures by earlier versions. */
 export type RemainingKind =
   | 'log'
   | 'backups'
@@ -59,7 +59,8 @@ export type RemainingKind =
   | 'other-address'
   | 'namesake'
   | 'newer-data'
-  | ('decisions' | 'mailbox-lock');
+  | 'decisions'
+  | 'mailbox-lock';
 
 export interface Remaining {
   readonly kind: RemainingKind;
@@ -73,6 +74,7 @@ interface Findings {
   readonly address: string;
   /** The items to erase. */
   readonly goes: Erasable;
+  /** The items that cannot or must not be erased. */
   readonly remains: readonly Remaining[];
 }
 

@@ -22,7 +22,9 @@ export function baseMailbox(address: string): string {
   if (!/[+=]/.test(address)) return address;
   const srs = /^srs0[=+-][^=]*=[^=]*=([^=]+)=(.+)@[^@]*$/i.exec(address);
   const verp = /\+([^=]+)=([^=]+\.[^=]+)@[^@]*$/.exec(address);
-  const inner = srs ? `${srs[2]}@${srs[1]}` : verp ? `${verp[1]}@${verp[2]}` : address;
+  let inner = address;
+  if (srs) inner = `${srs[2]}@${srs[1]}`;
+  else if (verp) inner = `${verp[1]}@${verp[2]}`;
   return inner.replace(/^([^+"]+)\+[^@]*@/, '$1@');
 }
 
@@ -37,15 +39,15 @@ export function replaceAddresses(text: string, replacer: AddressReplacer): strin
   let result = '';
   let copied = 0;
   let earliest = 0;
-  for (const { 0: sign, index: at } of text.matchAll(/@|%40/g)) {
-    DOMAIN.lastIndex = at + sign.length;
+  for (const { 0: atSign, index: at } of text.matchAll(/@|%40/g)) {
+    DOMAIN.lastIndex = at + atSign.length;
     const domain = (DOMAIN.exec(text)?.[0] ?? '').replace(/[.-]+$/, '').replace(FILE_EXTENSION, '');
-    const end = at + sign.length + domain.length;
-    for (const start of domain === ''
-      ? []
-      : findLocalPartStarts(text, Math.max(earliest, at - PREFIX_CHARS_MAX), at)) {
+    const end = at + atSign.length + domain.length;
+    const searchStart = Math.max(earliest, at - PREFIX_CHARS_MAX);
+    const starts = domain === '' ? [] : findLocalPartStarts(text, searchStart, at);
+    for (const start of starts) {
       const local = text.slice(start, at);
-      const address = mentionKey(`${sign === '@' ? local : local.replace(/%2b/gi, '+')}@${domain}`);
+      const address = mentionKey(`${atSign === '@' ? local : local.replace(/%2b/gi, '+')}@${domain}`);
       const replacement = replacer(address, text.slice(start, end));
       if (replacement === null) continue;
       result += text.slice(copied, start) + replacement;
@@ -66,12 +68,11 @@ function findLocalPartStarts(text: string, earliest: number, at: number): number
   let start = at;
   while (start > earliest && LOCAL_CHARACTER.test(text[start - 1]!)) start -= 1;
   const starts: number[] = [];
-  for (let isOpening = true; start < at; start++) {
-    if (isOpening) starts.push(start);
+  for (let canStart = true; start < at; start++) {
+    if (canStart) starts.push(start);
     const isEscape: boolean = text[start - 1] === '\\' && 'nrt'.includes(text[start]!); // In nested JSON.
     // Quotes and wildcards may surround an address.
-    isOpening =
-      isEscape || SEPARATORS.includes(text[start]!) || (isOpening && "'`{*.".includes(text[start]!));
+    canStart = isEscape || SEPARATORS.includes(text[start]!) || (canStart && "'`{*.".includes(text[start]!));
   }
   return starts;
 }
@@ -81,7 +82,7 @@ const ESCAPED_ADDRESS =
   /\\[a-z]|(?:[\p{L}\p{N}\p{M}_'.+-]|\\+[.+'_-]|\[[.+]\]){1,128}\\*@(?:[\p{L}\p{N}\p{M}-]|(?:\\*\.|\[\.\]|\\+-)(?=[\p{L}\p{N}-])){1,255}/giu;
 const ESCAPES = /\\+|[[\]]/g;
 
-/** The same for addresses as a regular expression spells them: `ann\.berg@example\.org` or `ann[.]berg@example[.]org`. */
+/** Replaces addresses that are escaped for a regular expression: `ann\.berg@example\.org` or `ann[.]berg@example[.]org`. */
 export function replaceEscapedAddresses(text: string, replacer: AddressReplacer): string {
   if (!text.includes('@') || !/\\|\[[.+]\]/.test(text)) return text;
   return text.replace(ESCAPED_ADDRESS, (original) => {
@@ -100,14 +101,14 @@ export function replaceInRegExp(text: string, address: string, replacement: stri
   const toEscapedPattern = (part: string): RegExp => {
     const source = part.replace(
       /[^\p{L}\p{N}]/gu,
-      (sign) => `[\\\\[]?\\u{${sign.codePointAt(0)!.toString(16)}}\\]?`,
+      (character) => `[\\\\[]?\\u{${character.codePointAt(0)!.toString(16)}}\\]?`,
     );
     return new RegExp(`(?<![\\p{L}\\p{N}._\\\\-])${source}(?![\\p{L}\\p{N}_-]|\\\\\\.)`, 'giu');
   };
-  const localPartOf = (whole: string): string => whole.slice(0, whole.lastIndexOf('@'));
+  const getLocalPart = (mailbox: string): string => mailbox.slice(0, mailbox.lastIndexOf('@'));
   if (!toEscapedPattern(domainOf(address)).test(text) || regExpProblem(text) !== null) return text;
   if (!compileRegExp(text)?.(address)) return text;
-  return text.replace(toEscapedPattern(localPartOf(address)), localPartOf(replacement));
+  return text.replace(toEscapedPattern(getLocalPart(address)), getLocalPart(replacement));
 }
 
 /** The words of a personal name, or of a phone number. */

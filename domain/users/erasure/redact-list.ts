@@ -35,23 +35,22 @@ export function redactList(
     for (let offset = 0; offset < attributes.length; offset += 2) {
       const attribute = attributes[offset]!;
       const value = attributes[offset + 1]!;
-      const title = part.texts[attribute]!.toLowerCase();
+      const attributeName = part.texts[attribute]!.toLowerCase();
       preserved.add(attribute);
-      (testedAttributes.has(title)
-        ? preserved
-        : PERSON_REFERENCE_ATTRIBUTE.test(title)
-          ? personReferences
-          : used
-      ).add(value);
+      if (testedAttributes.has(attributeName)) preserved.add(value);
+      else if (PERSON_REFERENCE_ATTRIBUTE.test(attributeName)) personReferences.add(value);
+      else used.add(value);
     }
     return also.length > 0 ? { ...entry, also: also.map((item) => subject.redactAddresses(item)) } : entry;
   });
   let isComplete = true;
   const texts = part.texts.map((text, index) => {
-    if (preserved.has(index)) isComplete &&= !subject.isMentionedIn(text);
-    else if (used.has(index)) return subject.redactAddresses(text);
-    else return personReferences.has(index) ? subject.redactMentions(text) : '';
-    return text;
+    if (preserved.has(index)) {
+      isComplete &&= !subject.isMentionedIn(text);
+      return text;
+    }
+    if (used.has(index)) return subject.redactAddresses(text);
+    return personReferences.has(index) ? subject.redactMentions(text) : '';
   });
   const gone = part.gone.map((name) => subject.entryName(name) ?? name);
   return { part: { ...part, texts, entries, gone }, isComplete };

@@ -2,7 +2,7 @@
  * Removes one person from the events that are records about people. The result can still be replayed: an address becomes a
  * pseudonym, and a certificate or key keeps only its fingerprint and status.
  *
- * All other streams are settings. Changing one that is in force would change how other people's mail is handled.
+ * All other streams are settings. Changing an active one would change how other people's mail is handled.
  */
 import type { DataSubject } from './data-subject.ts';
 import { mapStrings } from './mentions.ts';
@@ -27,7 +27,7 @@ const STRUCTURED_FIELDS = new Set([
 ]);
 
 /** How a request to set mobile numbers shows each one: `ann@example.org …1234`. */
-const NUMBER_ENDING = /(?<!\S)(\S+) …\d{1,4}/g;
+const PHONE_NUMBER_SUFFIX = /(?<!\S)(\S+) …\d{1,4}/g;
 
 const RECORD_CATEGORIES = new Set([
   ...FREE_TEXT_CATEGORIES,
@@ -103,7 +103,7 @@ export function redactRecord(
     if (!isFreeText) return subject.redactAddresses(text);
     if (category !== 'approval') return subject.redactMentions(text, isOnlyAboutSubject);
     if (!isAboutSubject) return subject.redactUnambiguousMentions(text);
-    const withoutDigits = text.replace(NUMBER_ENDING, (match, address: string) =>
+    const withoutDigits = text.replace(PHONE_NUMBER_SUFFIX, (match, address: string) =>
       subject.hasAddressIn(address) ? `${address} …` : match,
     );
     return subject.redactMentions(withoutDigits, true);

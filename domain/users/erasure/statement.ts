@@ -93,7 +93,7 @@ export const formatRemainingLine = ({ kind, count, names }: Remaining): string =
 
 export function buildErasureStatement(
   erased: readonly { readonly kind: ErasedKind; readonly count: number }[],
-  remains: readonly Remaining[],
+  remaining: readonly Remaining[],
 ): string[] {
   const formatSection = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
@@ -103,6 +103,6 @@ export function buildErasureStatement(
     ...formatSection('Deleted from the disk of this gateway:', keys.map(formatErasedLine)),
     ...formatSection('Removed or deactivated:', others.map(formatErasedLine)),
     'The address and name were removed from the event log, except as stated below. The address was also removed from the message traces, decision records and alert history of this gateway.',
-    ...formatSection('What remains:', remains.map(formatRemainingLine)),
+    ...formatSection('What remains:', remaining.map(formatRemainingLine)),
   ];
 }

@@ -129,6 +129,7 @@ export const organisationRuleSetsSection: Section = {
   },
 };
 
+/** `door` is the API's name for the connection policy. */
 const fetchConnectionPolicy = (api: Api) => api.door.state.query();
 
 function listRuleProblems({ problems, missed }: ConnectionRulesChangeResult): string[] {

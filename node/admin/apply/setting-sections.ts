@@ -64,25 +64,26 @@ interface UntypedProcedure {
   mutate(input: object): Promise<unknown>;
 }
 
-/** The client's types cannot follow a name that comes from a declaration. */
-function procedure(api: Api, declared: { readonly name: string } | undefined): UntypedProcedure {
+/** Looks up a procedure by its declared name, which the API client's types cannot check. */
+function resolveProcedure(api: Api, declared: { readonly name: string } | undefined): UntypedProcedure {
   const [topic = '', name = ''] = declared?.name.split('.') ?? [];
   const found = (api as unknown as Record<string, Record<string, UntypedProcedure>>)[topic]?.[name];
   if (!declared || !found) throw new Error('the setting does not declare this procedure');
   return found;
 }
 
-/** The section of a setting in the event log. `own` supplies what its declaration does not. */
-function declaredSetting<Value>(
+/** The section of a setting in the event log. `overrides` replaces the derived defaults. */
+function declaredSettingSection<Value>(
   { name, field, schema, admin }: DeclaredSetting<Value>,
-  own: Partial<Setting<NoInfer<Value>>> = {},
+  overrides: Partial<Setting<NoInfer<Value>>> = {},
 ): Section {
   return settingSection<Value>({
     name,
     schema,
-    current: async (api) => schema.parse((await procedure(api, admin.read).query())[field ?? '']),
-    set: (api, value, reason) => procedure(api, admin.change).mutate({ ...toFields(field, value), reason }),
-    ...own,
+    current: async (api) => schema.parse((await resolveProcedure(api, admin.read).query())[field ?? '']),
+    set: (api, value, reason) =>
+      resolveProcedure(api, admin.change).mutate({ ...toFields(field, value), reason }),
+    ...overrides,
   });
 }
 
@@ -127,18 +128,18 @@ function domainSettingSection<Value>({
   };
 }
 
-const domainKeyDiscovery = declaredSetting(discoverySetting, {
+const domainKeyDiscovery = declaredSettingSection(discoverySetting, {
   current: async (api) => (await api.discovery.state.query()).settings,
 });
 
-const webmailPolicy = declaredSetting(webmailPolicySetting, {
+const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
   current: (api) => api.webmail.policy.query(),
   check({ url }, { planned }) {
     planned.webmailUrl = url;
   },
 });
 
-const pdfPolicy = declaredSetting(pdfPolicySetting, {
+const pdfPolicy = declaredSettingSection(pdfPolicySetting, {
   schema: pdfPolicySchema.transform(omitUnusedSettings),
   current: async (api) => (await api.pdf.policy.query()).policy,
   check(policy, context, path) {
@@ -152,7 +153,7 @@ const pdfPolicy = declaredSetting(pdfPolicySetting, {
     api.pdf.setPolicy.mutate({ policy: { singleSignIn: false, ...policy }, reason }),
 });
 
-const contact = declaredSetting(contactSetting, {
+const contact = declaredSettingSection(contactSetting, {
   current: async (api) => (await api.contact.settings.query()).settings,
   check({ mailboxes = [] }, context, path) {
     for (const { address } of mailboxes)
@@ -227,7 +228,7 @@ const publicRoots = settingSection({
   set: (api, settings, reason) => api.publicRoots.configure.mutate({ ...settings, reason }),
 });
 
-const seatLimit = declaredSetting(seatLimitSetting, {
+const seatLimit = declaredSettingSection(seatLimitSetting, {
   current: async (api) => (await api.directory.seats.query()).limit,
 });
 
@@ -325,9 +326,9 @@ const ORDERED_SECTIONS: readonly Section[] = [
   publicRoots,
   mailChecks,
   quarantineDigest,
-  declaredSetting(previewSetting),
+  declaredSettingSection(previewSetting),
   reportRecipients,
-  declaredSetting(ownerNoticesSetting),
+  declaredSettingSection(ownerNoticesSetting),
   trustOnFirstUse,
   seatLimit,
 ];
@@ -337,5 +338,5 @@ const needsSection = ({ name, admin }: DeclaredSetting<unknown>): boolean =>
 
 export const SETTING_SECTIONS: readonly Section[] = [
   ...ORDERED_SECTIONS,
-  ...LOG_SETTINGS.filter(needsSection).map((declared) => declaredSetting<unknown>(declared)),
+  ...LOG_SETTINGS.filter(needsSection).map((declared) => declaredSettingSection<unknown>(declared)),
 ];

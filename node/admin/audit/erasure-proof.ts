@@ -47,14 +47,16 @@ function renderStatement(
 ): { address: string; text: string } {
   const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
   if (erased.type !== 'AddressErased') throw new Error('is not about a completed erasure');
-  const { of } = erased;
+  const subject = erased.of;
   const address =
-    of && addressDigest(of.salt, claimedAddress) === of.digest ? claimedAddress : erased.address;
+    subject && addressDigest(subject.salt, claimedAddress) === subject.digest
+      ? claimedAddress
+      : erased.address;
   const lines = [
     'Sealgate: statement of an erasure',
     '',
     `Address: ${address}`,
-    `${of ? 'Erased:' : 'Ended: '}  ${new Date(event.atMs).toISOString()}`,
+    `${subject ? 'Erased:' : 'Ended: '}  ${new Date(event.atMs).toISOString()}`,
     `By:      ${event.actor}`,
     `Reason:  ${event.reason}`,
     '',

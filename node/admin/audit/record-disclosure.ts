@@ -48,10 +48,10 @@ interface PendingDisclosure {
   readonly meta: CommandMeta;
 }
 
-/** Idempotent per request. A draft is an event that has no position in the log yet. */
+/** Idempotent per request. */
 function append({ ledger }: DisclosurePorts, disclosure: Disclosure, meta: CommandMeta): Promise<void> {
-  const draft = toNewEvent(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
-  return appendWithRetry(ledger, [draft], 'any');
+  const event = toNewEvent(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
+  return appendWithRetry(ledger, [event], 'any');
 }
 
 /** Returns false if the record was not appended, or if the outcome is unknown. */

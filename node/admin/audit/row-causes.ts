@@ -28,7 +28,7 @@ const afterSlash = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 /** For each large section, its stream kind and a function that maps a row's id to the stream's name. */
 const LARGE_SECTIONS: Partial<
-  Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>
+  Record<StateSection, readonly [kind: string, toStreamName?: (id: string) => string]>
 > = {
   mailDomains: ['mail-domain'],
   people: ['person'],

@@ -33,7 +33,7 @@ export interface AuditReport {
   readonly redacted: { readonly events: number; readonly lastAtMs: number | null };
   /** When the ledger signed the end of this file, or null if the signed end is missing. */
   readonly exportedAtMs: number | null;
-  /** Null if the export is valid. Position 0 is the header. */
+  /** The first verification error, or null if the export is valid. Position 0 is the header. */
   readonly firstWrong: {
     readonly position: string;
     readonly line: number;

@@ -30,7 +30,7 @@ export const mailFolders = (layout: Layout): string[] => [
   layout.spoolTls,
 ];
 
-/** One for each gateway whose messages have copies here. It holds those copies, and the records about them. */
+/** One folder per peer gateway, with the shadow copies of its messages and their records. */
 export const shadowFolders = ({ shadow }: Layout): string[] =>
   readEntries(shadow).flatMap((entry) => (entry.isDirectory() ? [join(shadow, entry.name)] : []));
 

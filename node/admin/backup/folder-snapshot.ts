@@ -16,7 +16,7 @@ const IGNORED_FILES = /\.(tmp|new|dbtmp)$|^(LOCK|LOG|LOG\.old)$/;
 export interface OpenFile {
   readonly path: string;
   readonly fd: number;
-  /** Only this size of the file is read. */
+  /** Taken when the file was opened. Data appended later is not read. */
   readonly stats: Stats;
 }
 

@@ -56,7 +56,7 @@ export function clearJobFolder(data: string): void {
 }
 
 export interface BackupJob {
-  /** Finishes without an error only if the backup is complete. */
+  /** Streams the encrypted backup. Finishes without an error only if the backup is complete. */
   written(): AsyncIterable<Uint8Array>;
   /** Restores the backup, as fetched from the store, into a scratch folder. */
   testRestore(stored: AsyncIterable<Uint8Array>): Promise<RestoreTestResult>;

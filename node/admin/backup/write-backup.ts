@@ -39,7 +39,7 @@ export interface BackupRequest {
 /** Returns the number of bytes written. */
 export async function writeBackup(
   { settings, name, madeAtMs }: BackupRequest,
-  out: WriteBytes,
+  writeOutput: WriteBytes,
 ): Promise<number> {
   const layout = dataLayout(settings.data);
   const hash = createHash('sha256');
@@ -47,7 +47,7 @@ export async function writeBackup(
   const write: WriteBytes = (bytes) => {
     hash.update(bytes);
     writtenBytes += bytes.length;
-    return out(bytes);
+    return writeOutput(bytes);
   };
   const addEntry = (entry: string, bytes: Uint8Array): Promise<void> => {
     const header = tarHeader({ name: entry, sizeBytes: bytes.length, modifiedAtMs: madeAtMs });
@@ -128,7 +128,7 @@ async function writeSnapshot(
   return journalInodes;
 }
 
-/** Writes the file at the size it had when opened. Returns false if what was written is not its true content. */
+/** Writes the file at the size it had when opened. Returns false if the file was truncated or reused meanwhile. */
 async function writeFile(
   { path, fd, stats: before }: OpenFile,
   name: string,

@@ -83,11 +83,11 @@ export async function runCommandLine(words: readonly string[]): Promise<number> 
   // A word after the topic is either an argument of the default command or a mistyped subcommand.
   const word = isImplicit && commands.size > 1 ? argv[0]?.match(/^[^-].*/s)?.[0] : undefined;
   const subcommands = [...commands.keys()].flatMap((key) => key.split(' ').slice(1));
-  const hint = (): string =>
+  const formatHint = (): string =>
     word === undefined ? '' : (findHint(`${topic} ${word}`) ?? suggestName(word, subcommands));
   if (!command || (word !== undefined && !command.args))
     return fail(
-      `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${hint()}`}`,
+      `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${formatHint()}`}`,
       `See: sealgate ${topic} --help`,
     );
   try {
@@ -95,6 +95,6 @@ export async function runCommandLine(words: readonly string[]): Promise<number> 
     return await runCommand(name, command, argv);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return fail(`${error.message}${hint()}`, `Usage: sealgate ${usage(name, command)}`);
+    return fail(`${error.message}${formatHint()}`, `Usage: sealgate ${usage(name, command)}`);
   }
 }

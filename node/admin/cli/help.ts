@@ -70,7 +70,7 @@ function wrap(text: string, margin = 0): string {
   return lines.join(`\n${' '.repeat(margin)}`);
 }
 
-function section(title: string, rows: readonly (readonly [string, string])[]): Lines {
+function formatSection(title: string, rows: readonly (readonly [string, string])[]): Lines {
   const width = Math.max(
     0,
     ...rows.map(([term]) => term.length).filter((length) => length <= TERM_WIDTH_MAX),
@@ -100,7 +100,7 @@ export function overviewHelp(): string {
   );
 }
 
-const example = (topic: string): Lines => ['', 'Example:', `  sealgate ${TOPICS.get(topic)?.example}`];
+const formatExample = (topic: string): Lines => ['', 'Example:', `  sealgate ${TOPICS.get(topic)?.example}`];
 
 export function commandHelp(name: string, command: Command): string {
   const [topic = ''] = name.split(' ');
@@ -108,9 +108,9 @@ export function commandHelp(name: string, command: Command): string {
     `Usage: ${wrap(`sealgate ${usage(name, command)}`, 'Usage: '.length)}`,
     '',
     wrap(describeCommand(command)),
-    section('Options', describeOptions(command.options)),
-    command.run && section('Global options', describeOptions(globalOptions(command))),
-    `${TOPICS.get(topic)?.example} `.startsWith(`${name} `) && example(topic),
+    formatSection('Options', describeOptions(command.options)),
+    command.run && formatSection('Global options', describeOptions(globalOptions(command))),
+    `${TOPICS.get(topic)?.example} `.startsWith(`${name} `) && formatExample(topic),
   );
 }
 
@@ -132,9 +132,9 @@ export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>)
     `Usage: sealgate ${topic} ${fallback ? '[COMMAND]' : 'COMMAND'} [OPTIONS]`,
     '',
     TOPICS.get(topic)?.summary,
-    section('Commands', rows),
-    section(`Options of "sealgate ${name}"`, describeOptions(fallback?.options)),
-    example(topic),
+    formatSection('Commands', rows),
+    formatSection(`Options of "sealgate ${name}"`, describeOptions(fallback?.options)),
+    formatExample(topic),
     '',
     `Run "sealgate ${topic} COMMAND --help" for the options of a command.`,
   );
@@ -143,7 +143,7 @@ export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>)
 /** `sealgate help`: every command under every name that it has. Scripts parse this format, so keep it stable. */
 export async function fullListing(): Promise<string> {
   const commands = await loadAllCommands();
-  const entry = (name: string, current: string, text: string): Lines => [
+  const formatEntry = (name: string, current: string, text: string): Lines => [
     `sealgate ${usage(name, commands.get(current) as Command, FORMER_OPTIONS[current])}`,
     `    ${text}`,
   ];
@@ -151,11 +151,15 @@ export async function fullListing(): Promise<string> {
     [...commands].map(([name, command]) => {
       const [topic = ''] = name.split(' ');
       return [
-        entry(name, name, describeCommand(command)),
-        name !== topic && name === defaultCommand(topic) && entry(topic, name, `Short for: sealgate ${name}`),
+        formatEntry(name, name, describeCommand(command)),
+        name !== topic &&
+          name === defaultCommand(topic) &&
+          formatEntry(topic, name, `Short for: sealgate ${name}`),
       ];
     }),
-    [...RENAMED_COMMANDS].map(([former, name]) => entry(former, name, `Former name of: sealgate ${name}`)),
+    [...RENAMED_COMMANDS].map(([former, name]) =>
+      formatEntry(former, name, `Former name of: sealgate ${name}`),
+    ),
     'sealgate --version',
     '',
     'With every command:',

@@ -66,6 +66,7 @@ import { router } from '#node/admin/server/api/trpc.ts';
 import { tokensRouter } from '#node/admin/server/rest/tokens-router.ts';
 import type {} from './services.ts'; // Declares `ctx.services` for programs that import only this file.
 
+/** The keys are the released API names. `people` are internal users, and `residentKeys` are HSM keys. */
 const topics = {
   session: sessionRouter,
   signIn: signInRouter,
@@ -109,7 +110,7 @@ const topics = {
   serviceAddress: serviceAddressRouter,
   system: systemRouter,
   dkim: dkimRouter,
-  door: connectionRulesRouter, // legacy name for the connection rules
+  door: connectionRulesRouter, // Connection rules.
   settings: settingsRouter,
   setup: setupRouter,
   operators: operatorsRouter,
@@ -124,7 +125,7 @@ const topics = {
   endpoints: endpointsRouter,
   upgrade: upgradeRouter,
   drill: drillRouter,
-  keyHome: masterKeyRouter, // legacy name for the master key store
+  keyHome: masterKeyRouter, // The master key store.
   contact: contactRouter,
   mailbox: mailboxRouter,
   webmail: webmailRouter,

@@ -92,10 +92,10 @@ async function statusOrNull(service: StatusService): Promise<GatewayStatus | nul
   }
 }
 
-type MakeGauge = <L extends string>(name: string, help: string, labelNames?: L[]) => Gauge<L>;
+type CreateGauge = <L extends string>(name: string, help: string, labelNames?: L[]) => Gauge<L>;
 
 function createGatewayGauges(registry: Registry): (status: GatewayStatus | null, signIn: SignIn) => void {
-  const gauge: MakeGauge = (name, help, labelNames = []) =>
+  const gauge: CreateGauge = (name, help, labelNames = []) =>
     new Gauge({ name: `sealgate_${name}`, help, labelNames, registers: [registry] });
   const ready = gauge('ready', 'Whether the gateway accepts and processes mail');
   const up = gauge('process_up', 'Whether a gateway process responds', ['process']);
@@ -144,7 +144,7 @@ function createGatewayGauges(registry: Registry): (status: GatewayStatus | null,
 }
 
 /** Gauges for active alerts, expiry times and the latest backup. */
-function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
+function alertGauges(gauge: CreateGauge): (status: GatewayStatus | null) => void {
   const alertGauge = gauge('alarms', 'Alerts that are currently active, including new ones', [
     'code',
     'severity',
@@ -159,7 +159,7 @@ function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
     'When the newest verified backup started; 0 if there is none',
   );
   return (status) => {
-    for (const item of [alertGauge, expiries]) item.reset();
+    for (const metric of [alertGauge, expiries]) metric.reset();
     if (status === null) return;
     backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
     for (const { code, severity } of allAlerts(status, Date.now())) alertGauge.inc({ code, severity });
@@ -169,14 +169,14 @@ function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
 }
 
 /** Populated only while the gateway knows a webmail server. */
-function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) => void {
+function webmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webmail']) => void {
   const up = gauge('webmail_server_up', 'Whether a webmail server responds and accepts mail', ['server']);
   const free = gauge('webmail_free_bytes', 'Free space of a webmail server', ['server']);
   const items = gauge('webmail_items', 'Messages, drafts and replies on a webmail server', ['server']);
   const waiting = gauge('webmail_mails_waiting', 'Messages that no webmail server has accepted yet');
   const refused = gauge('webmail_answers_refused', 'Messages from external users that could not be accepted');
   return (webmail) => {
-    for (const item of [up, free, items]) item.reset();
+    for (const metric of [up, free, items]) metric.reset();
     waiting.set(webmail?.mails ?? 0);
     refused.set(webmail?.refusedPosts ?? 0);
     for (const { name, problem, counts } of webmail?.servers ?? []) {
@@ -189,7 +189,7 @@ function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) =>
 }
 
 /** Populated only while this gateway is a cluster member. */
-function clusterGauges(gauge: MakeGauge): (cluster: ClusterSummary | null) => void {
+function clusterGauges(gauge: CreateGauge): (cluster: ClusterSummary | null) => void {
   const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
   const generation = gauge('cluster_generation', 'Generation of the cluster');
   const up = gauge('cluster_member_up', 'Whether a cluster member is up', ['member', 'role']);
@@ -206,7 +206,7 @@ function clusterGauges(gauge: MakeGauge): (cluster: ClusterSummary | null) => vo
     ['member'],
   );
   return (cluster) => {
-    for (const item of [condition, generation, up, behind, clock, offline]) item.reset();
+    for (const metric of [condition, generation, up, behind, clock, offline]) metric.reset();
     if (cluster === null) return;
     for (const candidate of CLUSTER_CONDITIONS)
       condition.set({ condition: candidate }, Number(candidate === cluster.condition));

@@ -128,7 +128,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
-import type { clusterClient } from '#node/cluster/administration/client.ts';
+import type { createClusterClient } from '#node/cluster/administration/client.ts';
 import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import type { ArchiveCalls } from '#node/mail/protect/archive/archive-calls.ts';
@@ -147,14 +147,14 @@ declare module './api/context.ts' {
   interface AdminServices extends FeatureServices {}
 }
 
-type FeatureServices = ReturnType<typeof featureServices>['services'];
+type FeatureServices = ReturnType<typeof createFeatureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
   readonly address: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
   readonly archive: ArchiveCalls;
-  readonly cluster: ReturnType<typeof clusterClient>;
+  readonly cluster: ReturnType<typeof createClusterClient>;
   readonly others: ReturnType<typeof createPeerProxyClient>;
   readonly gateways: OtherGateways;
   readonly fetch: ReturnType<typeof createFetchClient>;
@@ -182,7 +182,7 @@ export function createServices(deps: ServerDeps, access: AccessRules): ReturnTyp
 }
 
 function buildServices(deps: ServerDeps, access: AccessRules, past: PastService) {
-  const built = featureServices(deps, access, past);
+  const built = createFeatureServices(deps, access, past);
   const services: AdminServices = {
     ...built.services,
     disclose: createDisclosureRecorder(deps, (address) => findErasedPlaceholder(deps.models, address)),
@@ -190,7 +190,7 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
   return { ...built, services, forOrganisation: scopedServices(services, deps, deps.queryGateways) };
 }
 
-function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
+function createFeatureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
   const { settings, ledger, keys, models, nowMs, fetch, validate, queryGateways, queue } = deps;
   const validator = createCertificateValidator(models, validate, nowMs);
   const authority = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
@@ -215,14 +215,14 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const cloud = createCloudService(deps, queryGateways);
   const tls = createServerCertificates(deps, applier.isBusy);
   const scanners = createScannersService(deps);
-  const rootDeps = {
+  const rootMaintenanceDeps = {
     ...deps,
     mayDownload: canDownloadRoots(settings),
     isLeader: async () => (await deps.ledger.status()).writable && deps.cluster.isLeader('public-roots'),
     waitForCatchUp: () => awaitReadModels(deps),
   };
-  const publicRoots = createRootMaintenance(rootDeps, 'smime');
-  const tlsRoots = createRootMaintenance(rootDeps, 'tls');
+  const publicRoots = createRootMaintenance(rootMaintenanceDeps, 'smime');
+  const tlsRoots = createRootMaintenance(rootMaintenanceDeps, 'tls');
   const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).
     checkpointStamps: checkpointStampAlerts(models),

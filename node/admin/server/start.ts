@@ -26,10 +26,13 @@ import { createLocalErasure } from '#node/admin/features/users/erasure/local-era
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { clusterClient } from '#node/cluster/administration/client.ts';
+import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { quarantineClient, systemQueueClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import {
+  createQuarantineClient,
+  createSystemQueueClient,
+} from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { createPublishedCas } from '#node/partners/key-server/backend/published-authorities.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
@@ -64,13 +67,13 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   await loadExtensions(settings.extensions);
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
+  const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
   const others = shutdown.add(createPeerProxyClient(layout));
   const keys = shutdown.add(createKeysClient(layout));
   const fetch = shutdown.add(createFetchClient(layout));
   const validate = shutdown.add(createValidateClient(layout));
-  const quarantine = shutdown.add(quarantineClient(layout));
-  const systemQueue = systemQueueClient(layout, quarantine);
+  const quarantine = shutdown.add(createQuarantineClient(layout));
+  const systemQueue = createSystemQueueClient(layout, quarantine);
   const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: false }));
   const feed = shutdown.add(await feedModels(ledger, models));
   feed.done.catch((error: Error) => {
@@ -100,12 +103,12 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const tally = shutdown.add(
     await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),
   );
-  const gatewayReports = createLocalReports(tally, (address) => models.users.findOrganisation(address));
+  const localReports = createLocalReports(tally, (address) => models.users.findOrganisation(address));
   const gateways = shutdown.add(createOtherGateways(cluster));
   const queryGateways = createGatewayQuerier(traces, others, gateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
-  const gatewayQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
-  const queue = createClusterQueue(gatewayQueue, gateways, others.waiting);
+  const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
+  const queue = createClusterQueue(localQueue, gateways, others.waiting);
   const mailDeps = { ...deps, gateways, others };
   const alertMonitor = createAlertMonitor({
     ...mailDeps,
@@ -118,7 +121,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
   const codes = createCodeClaims({ ...deps, cluster, others }, openLocalStore(layout, 'used-codes', log));
   const removalDeps = { ...deps, traces, alertMonitor, removalLock: new Lock() };
-  const sources = {
+  const serverDeps = {
     ...baseDeps,
     outbox,
     codes,
@@ -129,7 +132,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     journal,
     reader,
     queryGateways,
-    localReports: gatewayReports,
+    localReports,
     queue,
     archive: quarantine,
     eraseLocally: createLocalErasure({ ...removalDeps, reader }),
@@ -145,7 +148,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     sharedSettings,
     rootJobs,
     forOrganisation,
-  } = shutdown.add(createServices(sources, ACCESS_RULES));
+  } = shutdown.add(createServices(serverDeps, ACCESS_RULES));
   const servePeerRequest = peerRequestTable([
     ...services.system.peerHandlers,
     ...upgradeManager.peerHandlers,
@@ -155,19 +158,19 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...address.peerHandlers,
     ...drill.peerHandlers,
     ...checklist.peerHandlers,
-    ...reportHandlers(gatewayReports),
-    ...queueHandlers(gatewayQueue),
+    ...reportHandlers(localReports),
+    ...queueHandlers(localQueue),
     endpointsHandler(context),
     alertEmailHandler(mailDeps),
   ]);
   shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
-  const authorities = createPublishedCas(models, nowMs);
-  const publications: Publications = (path) => findPublication(authorities().authorities, path);
+  const getPublishedCas = createPublishedCas(models, nowMs);
+  const publications: Publications = (path) => findPublication(getPublishedCas().authorities, path);
   const crlServer = await startPublicServer(context, publications, tls);
   const lookups = { ...createPublicKeysBackend(models, nowMs), keyAuthorization: tls.keyAuthorization };
   const publicKeyServer = settings.publish ? await servePublicKeys(layout, lookups, log) : null;
   const server = await startWebServer(context, {
-    signIn: sources,
+    signIn: serverDeps,
     services,
     trace,
     publications,
@@ -194,8 +197,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...sharedSettings.jobs,
     ...address.jobs,
     ...rootJobs,
-    ...adminJobs(sources, upgradeManager, tls),
+    ...adminJobs(serverDeps, upgradeManager, tls),
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
-  return { url: server.url, deps: sources, services, stop: () => shutdown.stop() };
+  return { url: server.url, deps: serverDeps, services, stop: () => shutdown.stop() };
 }

@@ -91,7 +91,7 @@ const CLI_CALLER: Caller = {
 const hasGatewayWideAccess = (caller: Caller | null): boolean =>
   caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
 
-const mayReadMailbox = (caller: Caller | null): boolean =>
+const canReadMailbox = (caller: Caller | null): boolean =>
   hasGatewayWideAccess(caller) && caller?.procedures.has('mailbox.get') === true;
 
 /** How a request is authenticated: by session cookie, or by arriving over the socket. */
@@ -109,7 +109,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const certificate = await loadListenerCertificate(context, 'web');
   const https = certificate.initial && { ...certificate.initial, ...STRICT_TLS };
   const browserApp = createApp(https, trustedProxies);
-  const cookies = cookieAuth(signIn, https !== null);
+  const cookies = createCookieAuth(signIn, https !== null);
   const warn = createSecurityLog(log, deps.signIn.nowMs);
   const limits = createCallLimits(() => getSignInPolicy(deps.signIn).callsPerMinute, deps.signIn.nowMs, warn);
   const api = { ...deps, signIn, log, warn, drill: createDrillResponder(settings.node, layout, log) };
@@ -122,13 +122,13 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     limits,
     describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await cookies.resolveCaller(request)) !== null,
-    createContext: (caller, request) => requestContext(api, caller, request),
+    createContext: (caller, request) => createRequestContext(api, caller, request),
   });
   servePublications(browserApp, '/crl/*', deps.publications);
   const { mailbox } = deps.services;
   if (mailbox)
     serveMailboxFiles(browserApp, mailbox, async (request) =>
-      mayReadMailbox(await cookies.resolveCaller(request)),
+      canReadMailbox(await cookies.resolveCaller(request)),
     );
   await serveAdminUi(browserApp, deps.uiRoot ?? UI_ROOT, {
     tls: https !== null,
@@ -145,7 +145,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   browserApp.addHook('preClose', async () => connections.closeAll());
 
   const socketApp = createApp(null, []);
-  serveApi(socketApp, socketAuth(signIn), api, () => 0);
+  serveApi(socketApp, createSocketAuth(signIn), api, () => 0);
   await socketApp.ready();
   const socket = await listenOnUnixSocket(layout.webSocket, {
     onConnection: (connection) => socketApp.server.emit('connection', connection),
@@ -242,7 +242,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
         async createContext({ req, res }: CreateFastifyContextOptions): Promise<AdminContext> {
           const caller = await auth.resolveCaller(req);
           return {
-            ...requestContext(deps, caller, req),
+            ...createRequestContext(deps, caller, req),
             token: auth.readToken(req),
             setToken: (token) => auth.setToken(res, token),
             countCall(procedure) {
@@ -266,7 +266,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
 }
 
 /** A request's context, without a session cookie. */
-function requestContext(deps: ApiDeps, caller: Caller | null, request: FastifyRequest): AdminContext {
+function createRequestContext(deps: ApiDeps, caller: Caller | null, request: FastifyRequest): AdminContext {
   const { services, trace, forOrganisation, signIn, log } = deps;
   const organisation = caller?.organisation ?? null;
   return {
@@ -279,12 +279,12 @@ function requestContext(deps: ApiDeps, caller: Caller | null, request: FastifyRe
     at: request.headers[AT_HEADER]?.toString(),
     keepsLogFormat: KEEP_FORMAT_HEADER in request.headers,
     token: null,
-    forCaller: (other) => requestContext(deps, other, request),
+    forCaller: (otherCaller) => createRequestContext(deps, otherCaller, request),
     setToken: () => {},
   };
 }
 
-function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
+function createCookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
   // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
   // that terminates TLS says so in X-Forwarded-Proto.
   const cookieOptions = ({ protocol }: FastifyRequest) =>
@@ -315,7 +315,7 @@ function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
   };
 }
 
-function socketAuth(signIn: SignIn): RequestAuth {
+function createSocketAuth(signIn: SignIn): RequestAuth {
   return {
     tls: false,
     readToken: () => null,

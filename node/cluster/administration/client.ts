@@ -20,7 +20,7 @@ export interface ClusterClient extends ClusterPort, ClusterAdministration {
   close(): void;
 }
 
-export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): ClusterClient {
+export function createClusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): ClusterClient {
   const ipc = createIpcClient<ClusterCalls, LedgerStreams>(socketPath);
   const closed = new AbortController();
 

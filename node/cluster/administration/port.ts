@@ -25,6 +25,7 @@ export interface EtcdMember {
   /** Empty if the member does not respond. */
   readonly version: string;
   readonly leader: boolean;
+  /** Whether the member responds. */
   readonly answers: boolean;
 }
 
@@ -44,7 +45,7 @@ export interface EtcdStorage {
 
 export interface ClusterDetails {
   readonly engine: readonly EtcdMember[];
-  /** Null on a non-voting gateway, and while etcd does not respond. */
+  /** Storage usage. Null on a non-voting gateway, and while etcd does not respond. */
   readonly room: EtcdStorage | null;
   /** The location of an external etcd; empty if etcd runs on the gateways. */
   readonly external: string;

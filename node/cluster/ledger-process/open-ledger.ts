@@ -57,14 +57,14 @@ async function openStandalone(
     throw error;
   });
   const keys = createKeysClient(layout);
-  const cluster = standaloneCluster(settings, identity);
+  const cluster = createStandaloneCluster(settings, identity);
   const append = createGatedAppend(log, () => cluster.view());
   const ports = { settings, layout, identity, ledger: logAsLedger(log, append), keys };
   return {
     log,
     append,
     cluster,
-    administration: standaloneAdministration(ports, reopen),
+    administration: createStandaloneAdministration(ports, reopen),
     signers: () => ({}),
     async close() {
       keys.close();
@@ -74,7 +74,7 @@ async function openStandalone(
 }
 
 /** ClusterPort of a standalone gateway. Nothing can be taken over, and it leads every background job. */
-function standaloneCluster(settings: Settings, { clusterId, node }: LedgerIdentity): ClusterPort {
+function createStandaloneCluster(settings: Settings, { clusterId, node }: LedgerIdentity): ClusterPort {
   const { address, port, advertise } = settings.cluster.peer;
   const view: ClusterView = {
     mode: 'single',
@@ -117,7 +117,7 @@ function standaloneCluster(settings: Settings, { clusterId, node }: LedgerIdenti
 }
 
 /** ClusterAdministration of a standalone gateway, which can only form a cluster. */
-function standaloneAdministration(ports: FormClusterPorts, reopen: () => void): ClusterAdministration {
+function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => void): ClusterAdministration {
   const rejectNotMember = async (): Promise<never> => {
     throw new ClusterError(
       'not-member',

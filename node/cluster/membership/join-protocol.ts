@@ -18,14 +18,14 @@ export const SHADOW_HEADER = 'x-sealgate-shadow';
 
 export const JOIN_BODY_BYTES_MAX = 64 * 1024; // Five public keys and some names.
 
-const base64url = z.string().regex(/^[A-Za-z0-9_-]{1,4000}$/);
-const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
-const url = z.string().regex(/^https:\/\/[^\s/]+:\d{1,5}$/);
+const base64urlSchema = z.string().regex(/^[A-Za-z0-9_-]{1,4000}$/);
+const nameSchema = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
+const urlSchema = z.string().regex(/^https:\/\/[^\s/]+:\d{1,5}$/);
 const certificatesSchema = z.strictObject({
-  gateway: base64url.optional(),
-  'etcd-server': base64url.optional(),
-  'etcd-peer': base64url.optional(),
-  'etcd-client': base64url.optional(),
+  gateway: base64urlSchema.optional(),
+  'etcd-server': base64urlSchema.optional(),
+  'etcd-peer': base64urlSchema.optional(),
+  'etcd-client': base64urlSchema.optional(),
 });
 
 export const joinRequestSchema = z.strictObject({
@@ -35,12 +35,12 @@ export const joinRequestSchema = z.strictObject({
   /** A witness declares itself as one. It runs no process that other gateways connect to. */
   witness: z.boolean(),
   node: z.string().regex(/^[a-z0-9-]{3,80}$/),
-  name,
+  name: nameSchema,
   version: z.string().regex(/^\d{1,5}\.\d{1,5}\.\d{1,5}$/),
   atMs: z.number().int(),
-  publicKey: base64url,
+  publicKey: base64urlSchema,
   /** Empty for a witness, which does not receive the cluster key. */
-  nodeKey: base64url.or(z.literal('')),
+  nodeKey: base64urlSchema.or(z.literal('')),
   /** SubjectPublicKeyInfo, DER. */
   publicKeys: certificatesSchema,
   site: z.string().max(63),
@@ -48,15 +48,18 @@ export const joinRequestSchema = z.strictObject({
     .string()
     .regex(/^[^\s/]+:\d{1,5}$/)
     .or(z.literal('')),
-  etcdClient: url,
-  etcdPeer: url,
+  etcdClient: urlSchema,
+  etcdPeer: urlSchema,
   /** Whether its settings specify the managed or an external etcd. */
   engine: z.enum(['own', 'external']).default('own'),
   /** The newest log format that it can read. */
   reads: z.number().int().positive().default(1),
   /** Its settings name an HSM. Omitted otherwise, because older versions do not know the field. */
   hasToken: z.literal(true).optional(),
-  /** Sent when the request is repeated after the admission, to a member that has responded with SHADOW_HEADER. */
+  /**
+   * The policy for a network partition. Sent when the request is repeated after the admission, to a member
+   * that has responded with SHADOW_HEADER.
+   */
   whenCutOff: z.enum(CUT_OFF_CHOICES).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
@@ -65,7 +68,7 @@ export const joinResponseSchema = z.strictObject({
   v: z.literal(1),
   clusterId: z.uuid(),
   generation: z.number().int().positive(),
-  founder: z.strictObject({ node: z.string(), publicKey: base64url }),
+  founder: z.strictObject({ node: z.string(), publicKey: base64urlSchema }),
   /** Decimal position of the admission. */
   admittedAt: z.string().regex(/^\d{1,20}$/),
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
@@ -76,7 +79,7 @@ export const joinResponseSchema = z.strictObject({
   certificates: certificatesSchema,
   /** For a witness: the current members according to etcd. */
   engineMembers: z
-    .array(z.strictObject({ name: z.string(), peerUrl: url, learner: z.boolean() }))
+    .array(z.strictObject({ name: z.string(), peerUrl: urlSchema, learner: z.boolean() }))
     .default([]),
   members: z.array(knownMemberSchema),
   /** Omitted if nothing is shared, because older versions do not know the field. */

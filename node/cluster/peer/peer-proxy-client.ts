@@ -19,11 +19,11 @@ export const PEER_QUERY_TIMEOUT_MS = 3000;
 /** An action is recorded before it runs, which needs a majority. */
 export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
-/** The calls that local processes make to `peer` in order to reach other gateways. */
-export interface OthersPort extends ForwardingPort {
+/** The calls that local processes make to `peer` to reach other gateways. `question` is the query, as JSON. */
+export interface PeerProxyPort extends ForwardingPort {
   /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
   trace(request: { node: string; question: string; withinMs?: number | undefined }): string | null;
-  /** The same for all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
+  /** Like `trace`, for queue queries and all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
   waiting(request: { node: string; question: string; withinMs: number }): string | null;
   /** Returns null if the gateway, which may be this one, does not respond. */
   drain(request: { node: string }): DrainState | null;
@@ -36,9 +36,9 @@ export interface OthersPort extends ForwardingPort {
 const MARGIN_MS = 500; // In case `peer` itself is down.
 
 export interface PeerProxyClient {
-  /** `withinMs` overrides PEER_QUERY_TIMEOUT_MS. */
-  trace(node: string, query: string, withinMs?: number): Promise<string | null>;
-  waiting(node: string, query: string, withinMs: number): Promise<string | null>;
+  /** `timeoutMs` overrides PEER_QUERY_TIMEOUT_MS. */
+  trace(node: string, query: string, timeoutMs?: number): Promise<string | null>;
+  waiting(node: string, query: string, timeoutMs: number): Promise<string | null>;
   drain(node: string): Promise<DrainState | null>;
   uncopied(node: string): Promise<Uncopied | null>;
   probes(): Promise<readonly Probe[] | null>;
@@ -46,10 +46,10 @@ export interface PeerProxyClient {
 }
 
 export function createPeerProxyClient(layout: Layout): PeerProxyClient {
-  const ipc = createIpcClient<OthersPort>(layout.peerRequestSocket);
-  const call = <Name extends Method<OthersPort>>(
+  const ipc = createIpcClient<PeerProxyPort>(layout.peerRequestSocket);
+  const call = <Name extends Method<PeerProxyPort>>(
     method: Name,
-    params: Request<OthersPort[Name]>,
+    params: Request<PeerProxyPort[Name]>,
     timeoutMs: number,
   ) =>
     withTimeout(

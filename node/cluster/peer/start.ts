@@ -6,7 +6,7 @@
  * gateways after TLS has authenticated them.
  */
 
-import { clusterClient } from '#node/cluster/administration/client.ts';
+import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { readFormerCertificates } from '#node/cluster/membership/authorities/former-certificates.ts';
 import { loadGatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -27,7 +27,7 @@ import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluste
 import { replicateConversations } from './conversation-replication.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { generationRoutes, joinRoute } from './membership-routes.ts';
-import type { OthersPort } from './peer-proxy-client.ts';
+import type { PeerProxyPort } from './peer-proxy-client.ts';
 import { createGatewayProbes } from './probes.ts';
 import { queueQueryRoute, requestQueueQuery, requestTrace, traceRoute } from './web-routes.ts';
 
@@ -38,7 +38,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   if (!readClusterFile(layout)) throw new Error('this gateway is not a member of a cluster');
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
+  const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
   let view: ClusterView | null = null;
   const subscription = cluster.follow((latest) => {
     view = latest;
@@ -72,7 +72,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const traceQueries = shutdown.add(traceRoute(layout));
   const queueQueries = shutdown.add(queueQueryRoute(layout));
   const hsmKeys = shutdown.add(hsmKeyRoute(layout));
-  const proxyServer = await startIpcServer<OthersPort>(layout.peerRequestSocket, {
+  const proxyServer = await startIpcServer<PeerProxyPort>(layout.peerRequestSocket, {
     calls: {
       trace: (request) => requestTrace(client, request),
       waiting: (request) => requestQueueQuery(client, request),

@@ -10,7 +10,7 @@ import { type ClosableRoute, jsonReply, readJsonRequestBody } from '#node/cluste
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
-import { type OthersPort, PEER_QUERY_TIMEOUT_MS } from './peer-proxy-client.ts';
+import { PEER_QUERY_TIMEOUT_MS, type PeerProxyPort } from './peer-proxy-client.ts';
 
 const REQUEST_BYTES_MAX = 16 * 1024;
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
@@ -19,6 +19,7 @@ const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 export interface WebPort {
   /** A trace query and its response, both as JSON. */
   answer(request: { question: string }): string;
+  /** A query or an action on queued messages. */
   waiting(request: { question: unknown }): unknown;
 }
 
@@ -44,7 +45,7 @@ export function queueQueryRoute(layout: Layout): ClosableRoute {
 
 export function requestQueueQuery(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs }: Request<OthersPort['waiting']>,
+  { node, question: query, withinMs }: Request<PeerProxyPort['waiting']>,
 ): Promise<string | null> {
   const body = Buffer.from(query);
   return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs: withinMs });
@@ -74,7 +75,7 @@ export function traceRoute(layout: Layout): ClosableRoute {
 
 export function requestTrace(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: Request<OthersPort['trace']>,
+  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: Request<PeerProxyPort['trace']>,
 ): Promise<string | null> {
   const path = `/trace?q=${encodeURIComponent(query)}` as const;
   return queryText(client, node, { method: 'GET', path, timeoutMs: withinMs });

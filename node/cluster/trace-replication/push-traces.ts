@@ -47,7 +47,8 @@ export function startTracePusher(ports: TracePusherPorts): TracePusher {
     { from, at, lines }: { from: HolderPosition; at: TailCheckpoint; lines: readonly string[] },
   ): Promise<HolderPosition> {
     const self = view()?.self ?? '';
-    const position = `from=${from ? formatPosition(from) : from === null ? 'start' : 'unknown'}&at=${formatPosition(at)}`;
+    const placeholder = from === null ? 'start' : 'unknown';
+    const position = `from=${from ? formatPosition(from) : placeholder}&at=${formatPosition(at)}`;
     const { status, body } = await client.request(holder, {
       method: 'PUT',
       path: `/trace/${self}/${journal}?${position}`,

@@ -59,7 +59,7 @@ export function traceCopiesRoute(root: string): ClosableRoute {
     const at = query.get('at') ?? '';
     if (owner !== from || journal === undefined || !POSITION_PATTERN.test(at)) return { status: 400 };
     const copy = getCopy(owner, journal);
-    if (copy.at === null ? query.get('from') !== 'start' : query.get('from') !== copy.at) {
+    if (query.get('from') !== (copy.at ?? 'start')) {
       return jsonReply({ at: copy.at }, 409);
     }
     const lines = await readWholeBody(body, CHUNK_BYTES_MAX);

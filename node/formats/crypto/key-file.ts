@@ -65,7 +65,12 @@ interface UnsupportedKeyStore {
   readonly reason: string;
 }
 
-const store = (name: string, magic: string | Buffer, reason: string, offset = 0): UnsupportedKeyStore => {
+const defineStore = (
+  name: string,
+  magic: string | Buffer,
+  reason: string,
+  offset = 0,
+): UnsupportedKeyStore => {
   return { name, magic: Buffer.from(magic), offset, reason };
 };
 
@@ -73,15 +78,15 @@ const TO_PKCS12 =
   'convert it to PKCS#12: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
 
 const UNSUPPORTED_STORES: readonly UnsupportedKeyStore[] = [
-  store('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
-  store('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
-  store('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
-  store('gpg-agent private key', 'Key: (', 'export it: gpg --export-secret-keys'),
-  store('gpg-agent private key', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),
-  store('Windows serialised store (SST)', 'CERT', 'export as PKCS#7 (P7B) or PFX instead', 4),
-  store('macOS keychain', 'kych', 'export the certificate from Keychain Access as .p12'),
-  store('database', 'SQLite format 3', 'export the keys from the mail client that uses it'),
-  store('ZIP archive', 'PK\x03\x04', 'unpack it first'),
+  defineStore('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
+  defineStore('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
+  defineStore('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
+  defineStore('gpg-agent private key', 'Key: (', 'export it: gpg --export-secret-keys'),
+  defineStore('gpg-agent private key', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),
+  defineStore('Windows serialised store (SST)', 'CERT', 'export as PKCS#7 (P7B) or PFX instead', 4),
+  defineStore('macOS keychain', 'kych', 'export the certificate from Keychain Access as .p12'),
+  defineStore('database', 'SQLite format 3', 'export the keys from the mail client that uses it'),
+  defineStore('ZIP archive', 'PK\x03\x04', 'unpack it first'),
 ];
 
 export type KeyFilePart =
@@ -120,8 +125,8 @@ const NON_KEY_BLOCKS: readonly (readonly [RegExp, string])[] = [
 
 function parseBlock({ label, text, isComplete }: KeyBlock): KeyFilePart[] {
   const unreadable = (reason: string): KeyFilePart[] => [{ kind: 'unreadable', name: label, reason }];
-  const other = NON_KEY_BLOCKS.find(([labels]) => labels.test(label));
-  if (other) return unreadable(other[1]);
+  const nonKeyBlock = NON_KEY_BLOCKS.find(([labels]) => labels.test(label));
+  if (nonKeyBlock) return unreadable(nonKeyBlock[1]);
   const isOpenPgp = /^PGP .*KEY BLOCK$/.test(label);
   if (!isOpenPgp && !/CERTIFICATE|PRIVATE KEY$|^PKCS|^CMS$|^PFX$/.test(label)) return []; // CRLs, parameters.
   if (!isComplete) return unreadable('damaged: its end is missing');

@@ -14,16 +14,16 @@ const SALT_BYTES = 16;
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-const COSTS = { memoryKib: 65_536, passes: 3, lanes: 4 };
+const ARGON2_COSTS = { memoryKib: 65_536, passes: 3, lanes: 4 };
 
 const argon2id = promisify(
   (parameters: Argon2Parameters, done: (error: Error | null, key: Buffer) => void): void =>
     argon2('argon2id', parameters, done),
 );
 
-type Costs = Pick<PasswordLock, 'memoryKib' | 'passes' | 'lanes' | 'isMade'>;
+type KdfParameters = Pick<PasswordLock, 'memoryKib' | 'passes' | 'lanes' | 'isMade'>;
 
-function deriveKey(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer> {
+function deriveKey(password: string, salt: Uint8Array, costs: KdfParameters): Promise<Buffer> {
   return argon2id({
     message: Buffer.from(normalizePassword(password, costs.isMade), 'utf8'),
     nonce: salt,
@@ -42,11 +42,11 @@ export async function encryptWithPassword(
 ): Promise<PasswordLock> {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
-  const key = await deriveKey(password, salt, { ...COSTS, isMade: isGenerated });
+  const key = await deriveKey(password, salt, { ...ARGON2_COSTS, isMade: isGenerated });
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
   const encrypted = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
   key.fill(0);
-  return { v: 1, salt: toBase64Url(salt), ...COSTS, box: toBase64Url(encrypted), isMade: isGenerated };
+  return { v: 1, salt: toBase64Url(salt), ...ARGON2_COSTS, box: toBase64Url(encrypted), isMade: isGenerated };
 }
 
 /** Returns null for a wrong password. */

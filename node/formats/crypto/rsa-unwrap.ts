@@ -53,7 +53,7 @@ export function unpadKey(block: Buffer, transport: KeyTransport, fallback: Buffe
   switch (transport.scheme) {
     case 'rsa-pkcs1':
       if (keyStart < PADDING_BYTES_MIN + 3) return fallback; // The modulus is too small, which is public.
-      return select(isValidPkcs1(block, keyStart), block.subarray(keyStart), fallback);
+      return constantTimeSelect(isValidPkcs1(block, keyStart), block.subarray(keyStart), fallback);
     case 'rsa-oaep': {
       const hashBytes = HASH_BYTES[transport.hash];
       if (keyStart < 2 * hashBytes + 2) return fallback;
@@ -61,7 +61,11 @@ export function unpadKey(block: Buffer, transport: KeyTransport, fallback: Buffe
       const labelHash = createHash(transport.hash)
         .update(transport.label ?? new Uint8Array(0))
         .digest();
-      return select(isValidOaep(unmasked, keyStart, labelHash), unmasked.subarray(keyStart), fallback);
+      return constantTimeSelect(
+        isValidOaep(unmasked, keyStart, labelHash),
+        unmasked.subarray(keyStart),
+        fallback,
+      );
     }
   }
 }
@@ -109,7 +113,7 @@ function maskWith(target: Buffer, from: Buffer, hash: HashName): void {
   }
 }
 
-function select(isValid: number, key: Buffer, fallback: Buffer): Buffer {
+function constantTimeSelect(isValid: number, key: Buffer, fallback: Buffer): Buffer {
   const mask = -isValid & 0xff;
   const chosen = Buffer.alloc(fallback.length);
   for (let i = 0; i < chosen.length; i++) {

@@ -13,7 +13,7 @@ export async function readZip(bytes: Buffer, context: ReaderContext): Promise<vo
     });
 }
 
-/** The name alone exempts nothing: a metadata file is skipped only if its content is not of a known type either. */
+/** A metadata file is skipped only if both its name and its content identify it as one. */
 async function readEntry(name: string, content: Buffer, context: ReaderContext): Promise<void> {
   const type = sniffMediaType(content);
   const isThumbnails = /(?:^|\/)Thumbs\.db$/i.test(name) && content.includes('Catalog', 0, 'utf16le');
@@ -33,7 +33,7 @@ export function decompressWithinLimit(
     return content;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') throw error;
-    context.reserveUnpackedBytes(context.unpackedBytesLeft()); // The work was done, and the next bomb must not repeat it.
+    context.reserveUnpackedBytes(context.unpackedBytesLeft()); // Use up the budget, so that another bomb costs no more time.
     throw new UnreadableError('too-large');
   }
 }

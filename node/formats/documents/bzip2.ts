@@ -89,8 +89,10 @@ function readSymbol(input: BitReader, code: HuffmanCode): number {
 
 /** Undoes the Huffman and move-to-front coding. */
 function readBlock(input: BitReader): Buffer {
-  const setBits = (): number[] => [...Array(16).keys()].filter(() => input.bit() === 1);
-  const alphabet = Uint8Array.from(setBits().flatMap((high) => setBits().map((low) => high * 16 + low)));
+  const readSetBits = (): number[] => [...Array(16).keys()].filter(() => input.bit() === 1);
+  const alphabet = Uint8Array.from(
+    readSetBits().flatMap((high) => readSetBits().map((low) => high * 16 + low)),
+  );
   const codeOrder = Uint8Array.from(Array(input.number(3)).keys());
   const selectors = Array.from({ length: input.number(15) }, () => {
     let index = 0;

@@ -1,7 +1,7 @@
 /** Extracts the text of HTML in linear time, including what a browser hides, since that is sent too. */
 import { Tokenizer } from 'htmlparser2';
 
-const BLOCKS = new Set(
+const BLOCK_ELEMENTS = new Set(
   (
     'address article aside blockquote body br button caption dd details div dl dt fieldset figcaption figure ' +
     'footer form h1 h2 h3 h4 h5 h6 head header hr label legend li main nav ol option p pre script section ' +
@@ -49,7 +49,7 @@ export function writeHtmlText(
       else gap ||= ' ';
       isInCell = isOpen;
       isRowStart = false;
-    } else if (BLOCKS.has(name)) gap = isInCell ? gap || ' ' : '\n';
+    } else if (BLOCK_ELEMENTS.has(name)) gap = isInCell ? gap || ' ' : '\n';
   }
   const nameAt = (start: number, end: number): string => html.slice(start, end).toLowerCase();
   const ignore = (): void => {};
@@ -91,5 +91,5 @@ export function writeHtmlText(
   );
   tokenizer.write(html);
   tokenizer.end();
-  for (const item of hidden) if (item.trim() !== '') write(`\n${item}`);
+  for (const hiddenText of hidden) if (hiddenText.trim() !== '') write(`\n${hiddenText}`);
 }

@@ -15,7 +15,7 @@ const BINARY = new Set(['binary-data', 'binData', 'binaryData']);
 /** Text that Word splits into runs like that of the paragraph, but that must not be joined with it. */
 const AUXILIARY_RUNS = new Set(['delText', 'instrText', 'delInstrText']);
 /** Their content is a position, an identifier or a setting. */
-const NOT_TEXT = new Set([
+const NON_TEXT_ELEMENTS = new Set([
   'posOffset',
   'align',
   'pctWidth',
@@ -117,7 +117,7 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
         paragraph.text += CHARACTERS[name];
       if (Object.hasOwn(TEXT_ATTRIBUTES, name))
         for (const key of TEXT_ATTRIBUTES[name]!) addAuxiliaryText(getAttribute(attributes, key) ?? '');
-      const isInline = name === 't' || name === 'Data' || (prefix === 'text' && !NOT_TEXT.has(name));
+      const isInline = name === 't' || name === 'Data' || (prefix === 'text' && !NON_TEXT_ELEMENTS.has(name));
       elements.push({ name, isInline, looseText: '' });
     },
     text(text) {
@@ -133,7 +133,7 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
     close(name) {
       const looseText = elements.pop()?.looseText ?? '';
       if (BINARY.has(name)) output.onEmbedded(Buffer.from(looseText, 'base64'));
-      else if (looseText !== '' && !NOT_TEXT.has(name)) addAuxiliaryText(looseText);
+      else if (looseText !== '' && !NON_TEXT_ELEMENTS.has(name)) addAuxiliaryText(looseText);
       if (PARAGRAPHS.has(name)) endParagraph(paragraphs.pop() ?? { text: '', auxiliaryText: '' });
       else if (CELLS.has(name)) tabs += Math.max(1, cells.pop()?.repeats ?? 1);
       else if (ROWS.has(name)) endLine();

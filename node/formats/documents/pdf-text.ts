@@ -11,7 +11,7 @@ const LOST_TEXT_WARNING =
 const PICTURE_AREA_MIN = 1_000;
 /** Beside some text, a picture smaller than this share of the page is a logo or a signature. */
 const SCAN_SHARE = 0.2;
-/** The numbers that describe paths. A letter takes about 100, and a logo may take thousands. */
+/** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
 const PATH_NUMBERS_MIN = 1_000;
 const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
 
@@ -51,7 +51,7 @@ async function withDocument(
 ): Promise<void> {
   const { getDocument, PasswordException, VerbosityLevel } = await import('unpdf/pdfjs');
   const task = getDocument({
-    data: new Uint8Array(bytes), // A copy, since PDF.js takes it over.
+    data: new Uint8Array(bytes), // A copy, since PDF.js takes ownership of the buffer.
     maxImageSize: 0, // Pictures are never decoded.
     verbosity: VerbosityLevel.WARNINGS,
     useWasm: false,

@@ -6,13 +6,14 @@ import { detectTextEncoding as encodingOf, type TextEncoding } from '#domain/ker
 
 const HEAD_BYTES = 4_096;
 const WINDOWS_1252 = new TextDecoder('windows-1252');
-/** Without those that text uses: white space, the end-of-file mark of DOS, escape, and the separators of HL7 and EDIFACT. */
-const CONTROLS = /[\0-\x08\x0e-\x19]/g;
-const DECLARED =
+/** Control characters, except those used in text: white space, DOS end-of-file, escape, HL7 and EDIFACT separators. */
+const CONTROL_CHARACTERS = /[\0-\x08\x0e-\x19]/g;
+const CHARSET_DECLARATION =
   /<\?xml[^>]{0,100}encoding\s*=\s*["']([\w.:-]{1,40})|<meta[^>]{0,200}charset\s*=\s*["']?([\w.:-]{1,40})/i;
 
 /** Random bytes have 8% of control characters. */
-export const isBinary = (text: string): boolean => (text.match(CONTROLS)?.length ?? 0) * 50 > text.length;
+export const isBinary = (text: string): boolean =>
+  (text.match(CONTROL_CHARACTERS)?.length ?? 0) * 50 > text.length;
 
 /** Null if the bytes are not text. `utf-8` also stands for the code pages that extend ASCII. */
 export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
@@ -31,7 +32,7 @@ export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
 export function readDeclaredCharset(bytes: Buffer, isMarkup: boolean): string {
   const head = bytes.toString('latin1', 0, HEAD_BYTES);
   if (/^\+\/v[89+/]/.test(head)) return 'utf-7'; // Its byte-order mark.
-  const [, xml, html] = (isMarkup && DECLARED.exec(head)) || [];
+  const [, xml, html] = (isMarkup && CHARSET_DECLARATION.exec(head)) || [];
   return (xml ?? html ?? '').replace(/^utf(?!-?7).*/i, '');
 }
 
@@ -85,16 +86,16 @@ export function isPlausibleCharset(charset: string, bytes: Uint8Array): boolean 
 }
 
 /** Windows-1252 outside ASCII, without the punctuation that adjoins words. */
-const HIGH = '[\x81-\x9f\xa1-\xaa\xac-\xba\xbc-\xff€‚ƒ†‡ˆ‰ŠŒŽ˜™šœžŸ]';
+const HIGH_CHARACTER = '[\x81-\x9f\xa1-\xaa\xac-\xba\xbc-\xff€‚ƒ†‡ˆ‰ŠŒŽ˜™šœžŸ]';
 const FOREIGN_WORDS: readonly (readonly [RegExp, (word: string) => boolean])[] = [
-  // An ornament has no two different letters, and a Czech or Turkish word also has letters of ASCII.
+  // Requires two different letters, unlike a decorative line, and no ASCII ones, unlike a Czech or Turkish word.
   [
-    new RegExp(`(?<![A-Za-z]|${HIGH})${HIGH}{4,64}(?![A-Za-z]|${HIGH})`, 'g'),
+    new RegExp(`(?<![A-Za-z]|${HIGH_CHARACTER})${HIGH_CHARACTER}{4,64}(?![A-Za-z]|${HIGH_CHARACTER})`, 'g'),
     (word) => /^[^\xc0-\xff]*([\xc0-\xff]).*(?!\1)[\xc0-\xff]/.test(word),
   ],
   // In Shift JIS and Big5, every second byte may be ASCII.
   [
-    new RegExp(`${HIGH}(?:[^\\0-?]?${HIGH}){5,63}`, 'g'),
+    new RegExp(`${HIGH_CHARACTER}(?:[^\\0-?]?${HIGH_CHARACTER}){5,63}`, 'g'),
     (word) => new Set(word.replace(/[@-~]/g, '')).size > 5,
   ],
 ];

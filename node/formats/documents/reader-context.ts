@@ -39,7 +39,7 @@ export interface ReaderContext {
   reportUnreadable(cause: UnreadableCause): void;
   /** The bytes that may still be unpacked. */
   unpackedBytesLeft(): number;
-  /** Call before unpacking. Throws Unreadable if the limit does not allow it. */
+  /** Call before unpacking. Throws UnreadableError if the limit does not allow it. */
   reserveUnpackedBytes(sizeBytes: number): void;
   /** Reads a file of an archive. Its failures are reported, not thrown. */
   readFile(bytes: Buffer): Promise<void>;

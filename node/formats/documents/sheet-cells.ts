@@ -8,7 +8,7 @@ export function createCellTextCollector() {
     close(name: string, content: string): void {
       if (name === 't' || name === 'v') {
         beforeLastRun = text;
-        text = text + content;
+        text += content;
       }
       if (name === 'rPh') text = beforeLastRun;
     },

@@ -78,7 +78,7 @@ export function createWorkbookReader(
       parseXml(xml, {
         open(name, { r, t = 'n', s }) {
           if (name === 'row') {
-            row = row + 1;
+            row += 1;
             column = -1;
           }
           if (name === 'c') {

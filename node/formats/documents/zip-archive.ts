@@ -24,7 +24,7 @@ interface PackedEntry {
 export interface ZipEntry {
   readonly name: string;
   readonly sizeBytes: number;
-  /** Throws Unreadable. */
+  /** Throws UnreadableError. */
   content(context: Pick<ReaderContext, 'reserveUnpackedBytes'>): Promise<Buffer>;
 }
 

@@ -20,7 +20,7 @@ const ZIP64_FIELDS = [
 const ZIP64_END = 'PK\x06\x06';
 
 export async function checkFile(
-  { bytes, limits: left }: DocumentRequest,
+  { bytes, limits }: DocumentRequest,
   memberBytesMax: number,
 ): Promise<DocumentResult> {
   const causes = new Set<UnreadableCause>();
@@ -33,7 +33,7 @@ export async function checkFile(
     if (collectedBytes > FILE_BYTES_MAX) causes.add('too-large');
     else files.push(file);
   }
-  await readDocument(bytes, left, {
+  await readDocument(bytes, limits, {
     onlyFiles: true,
     text() {},
     message: collectFile,
@@ -53,7 +53,7 @@ export async function checkFile(
       return false;
     },
   });
-  return { unreadable: [...causes], left, files };
+  return { unreadable: [...causes], left: limits, files };
 }
 
 /**

@@ -11,8 +11,8 @@ import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
 import type { ContentSearch, DocumentRequest, DocumentResult } from './port.ts';
 
-const READY_MS = 30_000;
-const POLL_MS = 50;
+const STARTUP_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 50;
 const TYPES_MAX = 100;
 const RESULT_BYTES_MAX = FILE_BYTES_MAX + 1024 * 1024;
 
@@ -57,7 +57,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     ...programOnlyArguments(),
     program,
   ];
-  // Detached, so that Ctrl-C does not end it under a message that is still being processed.
+  // Detached, so that Ctrl-C does not kill it while a message is still being processed.
   const child = spawn(command, args, {
     stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
     env: {},
@@ -109,7 +109,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     const poll = setInterval(() => {
       if (usedMs() >= timeoutMs) kill('time');
       if (readResidentMb(child.pid) > memoryMb) kill('memory');
-    }, POLL_MS);
+    }, POLL_INTERVAL_MS);
     const message = await new Promise((resolve) => {
       settle = resolve;
     });
@@ -118,7 +118,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     return { message, tookMs: usedMs() };
   }
 
-  if ((await nextMessage(READY_MS, 0)).message !== 'ready') {
+  if ((await nextMessage(STARTUP_TIMEOUT_MS, 0)).message !== 'ready') {
     kill('crash');
     const lines = (startError ?? '').split('\n').filter((line) => line !== '');
     throw new Error(lines.find((line) => /^\w*Error\b/.test(line)) ?? lines[0] ?? 'it did not respond');
@@ -151,7 +151,7 @@ function startCpuClock(pid: number | undefined): () => number {
     const elapsedMs = performance.now() - startMs;
     if (before === null) return elapsedMs;
     usedMs = Math.max(usedMs, (readCpuTimeMs(pid) ?? before) - before);
-    return Math.min(usedMs, elapsedMs); // Several threads add up to more.
+    return Math.min(usedMs, elapsedMs); // With several threads, CPU time can exceed elapsed time.
   };
 }
 

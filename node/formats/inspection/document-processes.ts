@@ -19,8 +19,8 @@ import {
 const PROGRAM = fileURLToPath(new URL('./document-worker.ts', import.meta.url));
 /** Two, so that one slow document does not hold up all others. */
 const PROCESSES_MAX = 2;
-const IDLE_MS = 60_000;
-const BUSY = 'the document reader is busy with other messages';
+const IDLE_TIMEOUT_MS = 60_000;
+const BUSY_MESSAGE = 'the document reader is busy with other messages';
 
 export interface DocumentProcesses {
   readonly read: DocumentPort;
@@ -33,7 +33,7 @@ interface Options extends Partial<Pick<ChildOptions, 'program' | 'memoryMb'>> {
 }
 
 export function createDocumentProcesses(options: Options = {}): DocumentProcesses {
-  const { program = PROGRAM, memoryMb = PROCESS_MEMORY_MB, idleMs = IDLE_MS, log } = options;
+  const { program = PROGRAM, memoryMb = PROCESS_MEMORY_MB, idleMs = IDLE_TIMEOUT_MS, log } = options;
   const running = new Set<DocumentChild>();
   const idle = new Map<DocumentChild, NodeJS.Timeout>();
   const waiting = new Set<() => void>();
@@ -106,7 +106,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         waiting.delete(acquire);
-        reject(readerUnavailable(BUSY));
+        reject(readerUnavailable(BUSY_MESSAGE));
       }, waitMs);
       function acquire(): void {
         clearTimeout(timer);
@@ -119,7 +119,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
 
   return {
     async read(request) {
-      if (request.isOptional && busy > 0) throw readerUnavailable(BUSY);
+      if (request.isOptional && busy > 0) throw readerUnavailable(BUSY_MESSAGE);
       const deadlineMs = performance.now() + request.waitMs;
       if (busy < PROCESSES_MAX) busy += 1;
       else await waitForSlot(request.waitMs);

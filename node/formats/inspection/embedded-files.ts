@@ -12,10 +12,10 @@ export interface SeparatedText {
   readonly unreadable?: UnreadableCause | undefined;
 }
 
-export const MAY_EMBED = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
+export const EMBEDDED_FILE_MARKER = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
 
 export function extractEncodedFiles(source: string): SeparatedText {
-  if (!MAY_EMBED.test(source)) return { text: source, files: [] };
+  if (!EMBEDDED_FILE_MARKER.test(source)) return { text: source, files: [] };
   const files: SeparatedText['files'][number][] = [];
   const opening = /^begin(-base64)? +[0-7]{3,4} +(\S.*)\r?\n/gm;
   let text = '';

@@ -67,7 +67,7 @@ export interface PartReader {
   readonly limits: DocumentLimits;
   text(text: string, places: Places): Promise<void> | void;
   document(bytes: Buffer, depth: number, places: Places): Promise<void> | void;
-  /** Takes a text that is too long to decode in a worker thread, as a message of its own. */
+  /** Receives text that is too long to decode in a worker thread, wrapped in a MIME message. */
   longText?(message: Buffer, depth: number, places: Places): Promise<void> | void;
   unreadable(cause: UnreadableCause, places: Places): void;
   /** A text may have been misread. Unlike an unreadable part, it hides no file. */
@@ -396,7 +396,7 @@ const TEXT_BYTES_MAX = 1024 * 1024;
 async function readText({ bytes, label }: Content, isHtml: boolean, context: PartContext): Promise<void> {
   const parameter = (name: string): string => label?.parameters.get(name)?.toLowerCase() ?? '';
   const charset = parameter('charset');
-  const isJoined = parameter('delsp') === 'yes'; // RFC 3676 §4.2: a line break may be inside a word.
+  const hasSoftLineBreaks = parameter('delsp') === 'yes'; // RFC 3676 §4.2: a line break may be inside a word.
   const useDeclaredCharset = isPlausibleCharset(charset, bytes);
   function decode(encoded: Buffer): string {
     const decoded = useDeclaredCharset
@@ -407,7 +407,7 @@ async function readText({ bytes, label }: Content, isHtml: boolean, context: Par
   }
   if (context.reader.longText && bytes.length > TEXT_BYTES_MAX) {
     const declared = useDeclaredCharset ? `; charset=${charset.slice(0, 40).replace(/[^\w.:-]/g, '')}` : '';
-    const header = `Content-Type: text/${isHtml ? 'html' : 'plain'}${declared}${isJoined ? '; delsp=yes' : ''}\r\n\r\n`;
+    const header = `Content-Type: text/${isHtml ? 'html' : 'plain'}${declared}${hasSoftLineBreaks ? '; delsp=yes' : ''}\r\n\r\n`;
     return context.reader.longText(
       Buffer.concat([Buffer.from(header), bytes]),
       context.depth,
@@ -419,7 +419,7 @@ async function readText({ bytes, label }: Content, isHtml: boolean, context: Par
   if (isHtml) return readHtml(decode(bytes), context);
   if (isCalendarOrCard(bytes))
     return readSeparated(extractCalendarContent(decode(unfoldLines(bytes))), 'inline', context);
-  const text = isJoined ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);
+  const text = hasSoftLineBreaks ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);
   // The type was recognised by the beginning alone. Padding hides nothing.
   if (text.length > STRAY_BYTES_MAX && isBinary(text) && isBinary(text.replace(/\0{16,}/g, '')))
     context.reader.unreadable('unsupported', possiblePlaces(context));

@@ -45,7 +45,7 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
 };
 export const extensionForType = (type: string): string => EXTENSIONS[type] ?? '.bin';
 /** Types that compress well. They are deflated if small enough to buffer. */
-const DEFLATED = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
+const COMPRESSIBLE_TYPE = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
 const DEFLATED_OCTETS_MAX = 2_000_000;
 
 /** A MIME part as a file. `fallback` is used if it has no name. */
@@ -79,7 +79,7 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   const Subtype = file.add(name(safeMediaType(attached.type)));
   const dictionary = { Type: name('EmbeddedFile'), Subtype, Params: parameters };
   let sizeBytes: number;
-  if (DEFLATED.test(attached.type) && attached.sizeBytes <= DEFLATED_OCTETS_MAX) {
+  if (COMPRESSIBLE_TYPE.test(attached.type) && attached.sizeBytes <= DEFLATED_OCTETS_MAX) {
     const data = Buffer.concat([...attached.content()].map((chunk) => Uint8Array.from(chunk)));
     sizeBytes = data.length;
     file.stream(content, dictionary, data, true);
@@ -121,15 +121,20 @@ export function collectAttachedFiles(
   labels: PdfLabels,
 ): AttachedFile[] {
   const { octets, entity } = request;
-  const attachedParts = new Set(content.attachments.map((item) => item.entity));
+  const attachedParts = new Set(content.attachments.map((attachment) => attachment.entity));
   const undisplayedImages = [...content.pictures.values()].filter(
-    (item) => !attachedParts.has(item) && !body.shownPictures.has(item),
+    (part) => !attachedParts.has(part) && !body.shownPictures.has(part),
   );
   const files = [
-    ...content.attachments.map((item) =>
-      toAttachedFile(octets, item.entity, item.name || subjectAsName(item.entity), labels.attachments),
+    ...content.attachments.map((attachment) =>
+      toAttachedFile(
+        octets,
+        attachment.entity,
+        attachment.name || subjectAsName(attachment.entity),
+        labels.attachments,
+      ),
     ),
-    ...undisplayedImages.map((item) => toAttachedFile(octets, item, getFileName(item), labels.picture)),
+    ...undisplayedImages.map((part) => toAttachedFile(octets, part, getFileName(part), labels.picture)),
     ...toTextFiles(request, body.truncatedTexts, labels),
   ];
   if (request.attachOriginal || (content.texts.length === 0 && files.length === 0)) {
@@ -154,7 +159,7 @@ export const toTextFiles = (
   { octets }: Pick<PdfRequest, 'octets'>,
   texts: readonly MimeEntity[],
   labels: PdfLabels,
-): AttachedFile[] => texts.map((item) => toAttachedFile(octets, item, '', labels.subject));
+): AttachedFile[] => texts.map((part) => toAttachedFile(octets, part, '', labels.subject));
 
 export function formatFileList(files: readonly AttachedFile[], { language }: PdfRequest): string {
   const listedNames = files

@@ -61,18 +61,18 @@ export class PdfDocument implements Resources {
   }
 
   /** Writes the remaining objects and returns the last chunks of the file. `attachments` are file specifications by name. */
-  finish(facts: DocumentMetadata, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
+  finish(info: DocumentMetadata, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
     const file = this.#file;
     const pages = this.#writePages();
     [...this.#fonts.values()].forEach((font, i) => {
       font.embed(file, subsetTag(i));
     });
     const names = [...attachments.keys()].sort((a, b) => (a < b ? -1 : 1));
-    const metadata = file.addStream({ Type: name('Metadata'), Subtype: name('XML') }, metadataXml(facts));
+    const metadata = file.addStream({ Type: name('Metadata'), Subtype: name('XML') }, metadataXml(info));
     const root = file.add({
       Type: name('Catalog'),
       Pages: pages.tree,
-      Lang: facts.language,
+      Lang: info.language,
       MarkInfo: { Marked: true },
       StructTreeRoot: writeStructure(file, this.structure, pages.refs),
       Outlines: writeOutline(file, this.bookmarks, pages.refs, this.#format.height),
@@ -82,7 +82,7 @@ export class PdfDocument implements Resources {
       Names: attachments.size > 0 ? { EmbeddedFiles: nameTree(names, attachments) } : undefined,
       AF: attachments.size > 0 ? [...attachments.values()] : undefined,
     });
-    return file.end(root, { Title: facts.title, Author: facts.author, Producer: 'Sealgate' });
+    return file.end(root, { Title: info.title, Author: info.author, Producer: 'Sealgate' });
   }
 
   #writePages(): { tree: PdfRef; refs: PdfRef[] } {

@@ -28,12 +28,12 @@ const RETRY_MS = 3000;
 const STABLE_AFTER_MS = 5000;
 
 export function vrrpPriority(
-  standing: Exclude<HealthLevel, 'down'>,
+  healthLevel: Exclude<HealthLevel, 'down'>,
   isHolder: boolean,
   configured: number,
 ): number {
-  if (standing === 'ready') return isHolder ? 254 : 50 + configured;
-  return { degraded: 30, 'not-ready': 20 }[standing] + Number(isHolder);
+  if (healthLevel === 'ready') return isHolder ? 254 : 50 + configured;
+  return { degraded: 30, 'not-ready': 20 }[healthLevel] + Number(isHolder);
 }
 
 /** Connects only to this machine. */
@@ -96,8 +96,8 @@ export class AddressHolder {
 
   async #reconcile(): Promise<void> {
     const { plan } = this.#lastHeartbeat;
-    const standing = this.#healthLevel();
-    if (plan === null || standing === 'down') return this.#release(null);
+    const healthLevel = this.#healthLevel();
+    if (plan === null || healthLevel === 'down') return this.#release(null);
     const local = localAddresses();
     const placement = placeAddresses(plan, local);
     if ('unplaced' in placement) return this.#release({ code: 'no-interface', detail: placement.unplaced });
@@ -106,7 +106,7 @@ export class AddressHolder {
     if (running && (running.hasLostInterface || !isDeepStrictEqual(running.addresses, placement.addresses)))
       return this.#release(null);
     const [present] = presentAddresses(plan.addresses, local);
-    this.#setPriority(vrrpPriority(standing, present !== undefined, plan.priority), standing);
+    this.#setPriority(vrrpPriority(healthLevel, present !== undefined, plan.priority), healthLevel);
     const config = managedConfig(plan, placement, this.#priorityFile);
     const sinceStartMs = performance.now() - this.#startedAtMs;
     if (running) {
@@ -124,10 +124,10 @@ export class AddressHolder {
     this.#keepalived = startKeepalived(setup, placement.addresses, config);
   }
 
-  #setPriority(priority: number, standing: HealthLevel): void {
+  #setPriority(priority: number, healthLevel: HealthLevel): void {
     if (priority === this.#priority) return;
     replaceFile(this.#priorityFile, `${priority - 1}\n`);
     this.#priority = priority;
-    this.#log.info({ standing, priority }, 'VRRP priority changed');
+    this.#log.info({ standing: healthLevel, priority }, 'VRRP priority changed');
   }
 }

@@ -42,6 +42,7 @@ export const HEALTH_LEVELS = ['ready', 'degraded', 'not-ready', 'down'] as const
 export type HealthLevel = (typeof HEALTH_LEVELS)[number];
 
 export interface HelperState {
+  /** This gateway's health level. */
   readonly standing: HealthLevel;
   /** Why keepalived is not running, with the address or message concerned. Null if it is running or about to start. */
   readonly problem: {

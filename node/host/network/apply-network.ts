@@ -60,7 +60,10 @@ function readResolverLink(root: string): string | null {
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
 }
 
-/** Has no side effects. Rejects with NetworkRefusal if the change would not persist or could not be undone. */
+/**
+ * Returns the plan (`forward`) and its rollback (`back`), without side effects. Rejects with NetworkRefusal if
+ * the change would not persist or could not be undone.
+ */
 export async function planChange(
   root: string,
   change: NetworkChange,

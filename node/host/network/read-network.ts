@@ -88,6 +88,7 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
     dst === 'default' || dst.includes('/') ? dst : `${dst}/${dst.includes(':') ? 128 : 32}`;
   const file = findNetworkFile(root, link.ifindex);
   const text = file === null ? '' : readOrEmpty(join(root, file));
+  const isUnmanaged = file === null && addresses.length > 0;
   const isSpecial =
     link.master !== undefined ||
     SPECIAL_SETTINGS.test(text) ||
@@ -109,7 +110,7 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
         !isStatic(route) && route.gateway ? [`${route.dst} via ${route.gateway}`] : [],
       ),
     ],
-    fixedBy: isSpecial ? 'special' : file === null && addresses.length > 0 ? 'unmanaged' : null,
+    fixedBy: isSpecial ? 'special' : isUnmanaged ? 'unmanaged' : null,
   };
 }
 

@@ -38,10 +38,12 @@ export async function claimProcess(
 ): Promise<void> {
   const { root } = layout;
   if (!supervised) assertNotRunningCopy(root, name);
-  for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
+  let isLogged = false;
+  while (!takeLock(root, name, supervised)) {
     if (!supervised) throw alreadyRunningError(root, `The process ${name}`, name);
     if (!isLogged)
       log.warn({ pid: readLockHolder(root, name)?.pid }, 'waiting for the previous process to exit');
+    isLogged = true;
     await sleep(POLL_MS);
   }
 }

@@ -29,7 +29,7 @@ export interface LaunchRequest {
   readonly forwards: boolean;
   /** If null, the process reads the file itself. */
   readonly settings: Settings | null;
-  onStartResult(notification: StartResult): void;
+  onStartResult(result: StartResult): void;
   onFault(error: Error): void;
   /** Called once, and never before the launch function has returned. */
   onExit(details: Readonly<Record<string, unknown>>): void;
@@ -53,7 +53,7 @@ export function launchChild(request: LaunchRequest): LaunchedProcess {
   });
   if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.
   if (child.stderr) relayChildLog(child.stderr);
-  child.once('message', (notification) => onStartResult(notification as StartResult));
+  child.once('message', (result) => onStartResult(result as StartResult));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);

@@ -61,6 +61,7 @@ const PROCESS_TABLE = {
     permissions: null,
     probe: socketProbe('shadowSocket'),
   },
+  /** Runs only in demo mode (`tryOut`). */
   mailbox: {
     need: 'beside',
     isEnabled: ({ tryOut }) => tryOut,

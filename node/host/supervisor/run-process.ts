@@ -87,7 +87,8 @@ async function startProcess(
     stop();
     setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
   });
-  const context = createContext(name, (await link?.settings) ?? (await createSettingsReader(name, args))());
+  const settings = (await link?.settings) ?? (await createSettingsReader(name, args))();
+  const context = createContext(name, settings);
   // A process with the permission model may not read the marker, and cannot work without `ledger` anyway.
   if (!supervised && !process.permission && name !== 'webmail' && isWebmailOnly(context.layout))
     throw new SettingsError(`This machine is in webmail-only mode, and does not run ${name}.`);

@@ -121,7 +121,7 @@ export async function serveRestarts(
 
   async function restart(
     select: Selection,
-    notify: (response: RestartResponse) => void,
+    respond: (response: RestartResponse) => void,
     rollback?: Rollback,
   ): Promise<void> {
     const settings = read();
@@ -134,7 +134,7 @@ export async function serveRestarts(
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
       lastReport = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
-      notify(lastReport);
+      respond(lastReport);
     };
     const failed = await restartProcesses(
       names.filter((name) => name !== 'web'),
@@ -155,12 +155,12 @@ export async function serveRestarts(
   }
 
   const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
-    new Promise((notify) => {
+    new Promise((respond) => {
       restarting
-        .run(() => supervised.started.then(() => restart(select, notify, rollback)))
+        .run(() => supervised.started.then(() => restart(select, respond, rollback)))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
-          notify({ kind: 'refused', problem: error.message });
+          respond({ kind: 'refused', problem: error.message });
         });
     });
 

@@ -46,7 +46,7 @@ export function createSupervisedProcess(
   let timer: NodeJS.Timeout | undefined;
   let isSupervised = false;
   let backoffMs = BACKOFF_MIN_MS;
-  let notify: (notification: StartResult) => void = () => {};
+  let reportStartResult: (result: StartResult) => void = () => {};
   const ready = Promise.withResolvers<void>();
 
   function launch(settings: Settings | null): void {
@@ -60,12 +60,12 @@ export function createSupervisedProcess(
       environment: processEnvironment(name, context, options.length > 0),
       forwards: forwardLog(context),
       settings,
-      onStartResult(notification) {
+      onStartResult(result) {
         // `systemctl status sealgate` shows only the supervisor's lines.
-        if (notification === 'ready') ready.resolve();
+        if (result === 'ready') ready.resolve();
         else if (isPackaged())
-          log.error({ process: name, problem: notification.problem }, 'process failed to start');
-        notify(notification);
+          log.error({ process: name, problem: result.problem }, 'process failed to start');
+        reportStartResult(result);
       },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
       onExit: handleExit,
@@ -91,9 +91,9 @@ export function createSupervisedProcess(
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
       let problem = 'It is not ready after a minute. The log says why.';
-      notify = (notification) => {
-        if (notification === 'ready') return resolve(null);
-        problem = String(notification.problem);
+      reportStartResult = (result) => {
+        if (result === 'ready') return resolve(null);
+        problem = String(result.problem);
         if (!keepRetrying) resolve(problem);
       };
       launch(initialSettings ?? null);
@@ -102,7 +102,7 @@ export function createSupervisedProcess(
     async stop() {
       isSupervised = false;
       clearTimeout(timer);
-      notify({ problem: 'It was stopped before it was ready.' });
+      reportStartResult({ problem: 'It was stopped before it was ready.' });
       const running = run;
       if (!running) return;
       running.stop();

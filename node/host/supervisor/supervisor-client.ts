@@ -45,6 +45,7 @@ export interface Rollback {
 
 export interface SupervisorPort {
   restart(request: { name: ProcessName }): RestartResponse;
+  /** `wayBack` is the file to restore if a process fails to start. */
   reload(request: { wayBack?: Rollback | undefined }): RestartResponse;
   last(): RestartReport | null;
 }

@@ -20,13 +20,14 @@ export interface UnitRequest {
   readonly settings: Settings | null;
 }
 
+/** From a service to the supervisor: its process id, a log line, or the result of its start-up (`news`). */
 export type UnitMessage =
   { readonly pid: number } | { readonly line: string } | { readonly news: StartResult };
 
 export interface SupervisorLink {
   /** The settings that the supervisor has just read, or null if the process must read the file itself. */
   readonly settings: Promise<Settings | null>;
-  report(notification: StartResult): Promise<unknown>;
+  report(result: StartResult): Promise<unknown>;
   /** Resolves when the supervisor has died or wants the service to stop. */
   readonly lost: Promise<unknown>;
 }
@@ -41,15 +42,15 @@ export async function connectToSupervisor(): Promise<SupervisorLink | null> {
         process.once('message', (message) => resolve(message as Settings));
       else resolve(null);
     }),
-    report: (notification) => new Promise((resolve) => process.send?.(notification, resolve)),
+    report: (result) => new Promise((resolve) => process.send?.(result, resolve)),
     lost: new Promise((resolve) => process.once('disconnect', resolve)),
   };
 }
 
 async function connectAsUnit(): Promise<SupervisorLink> {
   const socket = (await acceptUnitConnections(1))[0]!;
-  const send = (notification: UnitMessage): Promise<unknown> =>
-    new Promise((resolve) => socket.write(encodeFrame(notification), resolve));
+  const send = (message: UnitMessage): Promise<unknown> =>
+    new Promise((resolve) => socket.write(encodeFrame(message), resolve));
   const lost = new Promise((resolve) => socket.once('end', resolve).once('close', resolve));
   void send({ pid: process.pid });
   const requested = new Promise<unknown>((resolve) => socket.on('data', createFrameReader(resolve)));
@@ -61,7 +62,7 @@ async function connectAsUnit(): Promise<SupervisorLink> {
   }
   return {
     settings: Promise.resolve(request?.settings ?? null),
-    report: (notification) => send({ news: notification }),
+    report: (result) => send({ news: result }),
     lost,
   };
 }

@@ -3,7 +3,7 @@ import { connect } from 'node:tls';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { standaloneWebmail } from '#node/platform/config/webmail-only.ts';
+import { requireStandaloneWebmail } from '#node/platform/config/webmail-only.ts';
 import { isUp } from './process-table.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 5000;
@@ -18,7 +18,7 @@ export const WEBMAIL_STATE_TEXTS: Readonly<Record<WebmailState, string>> = {
 };
 
 export async function getWebmailState(settings: Settings, layout: Layout): Promise<WebmailState> {
-  const { linkAddress, linkPort } = standaloneWebmail(settings);
+  const { linkAddress, linkPort } = requireStandaloneWebmail(settings);
   const isRunning =
     (await isUp('webmail', settings, layout)) && (await completesHandshake(linkAddress, linkPort));
   if (!isRunning) return 'stopped';

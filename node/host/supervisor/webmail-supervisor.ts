@@ -1,6 +1,6 @@
 /** `sealgate start` in webmail-only mode: keeps the `webmail` process running, and starts nothing else. */
 import { fileURLToPath } from 'node:url';
-import { standaloneWebmail } from '#node/platform/config/webmail-only.ts';
+import { requireStandaloneWebmail } from '#node/platform/config/webmail-only.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
@@ -13,7 +13,7 @@ export async function superviseWebmail(
   context: ProcessContext,
   args: readonly string[],
 ): Promise<RunningProcess> {
-  const { port, linkPort } = standaloneWebmail(context.settings);
+  const { port, linkPort } = requireStandaloneWebmail(context.settings);
   await claimDataFolder(context, ['webmail']);
   const webmail = createSupervisedProcess('webmail', { main: MAIN, args }, () => context);
   const problem = await webmail.start(true, context.settings);

@@ -118,7 +118,7 @@ function resolveOwner(
 ): OwnerIds {
   const [namePrefix = ''] = relative(folder, path).split(/[./]/);
   const aliasOwner: Principal | undefined = namePrefix === 'tls-reports' ? 'protect' : undefined;
-  const principal = write[0] ?? creators.find((guest) => guest === namePrefix || guest === aliasOwner);
+  const principal = write[0] ?? creators.find((creator) => creator === namePrefix || creator === aliasOwner);
   return principal ? users[principal] : ROOT_IDS;
 }
 

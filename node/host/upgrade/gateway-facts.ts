@@ -19,8 +19,8 @@ export const obstacle = (code: keyof typeof catalogue.upgradeObstacle, params: P
 const format = createFormatter(catalogue);
 
 /** In English. */
-export const describeObstacle = (problems: Obstacle): string =>
-  typeof problems === 'string' ? problems : format(problems.code, problems.params);
+export const describeObstacle = (problem: Obstacle): string =>
+  typeof problem === 'string' ? problem : format(problem.code, problem.params);
 
 /** Exchanged between gateways of different versions, so fields may only be added. */
 export const gatewayFactsSchema = z.object({

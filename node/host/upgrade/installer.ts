@@ -38,7 +38,7 @@ export function createInstaller(socket: string | undefined): Installer {
       const lines = await call(socket, 'last');
       const [version, started, end] = linesWithPrefix('last', lines)[0]?.split(' ') ?? [];
       if (version === undefined) return null;
-      const problem = linesWithPrefix('said', lines).join(' / ');
+      const problem = linesWithPrefix('said', lines).join(' / '); // apt's output.
       return {
         version,
         begunAtMs: Number(started),

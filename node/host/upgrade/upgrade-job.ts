@@ -14,7 +14,7 @@ import { runUpgradeStep, type StepOutcome, type StepPorts } from './upgrade-step
 const STABLE_AFTER_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
 const CAUSE_CHARS_MAX = 2000;
 
-export interface JobPorts extends StepPorts {
+export interface UpgradeJobPorts extends StepPorts {
   /** This gateway's name. */
   readonly name: string;
   /** Whether another gateway responds. Null if unknown, because there is no majority here. */
@@ -31,7 +31,7 @@ export class UpgradeJob {
   #lastOutcome = { revision: 0, kind: '', sinceMs: 0 };
 
   /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
-  async poll(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
+  async poll(upgrade: Upgrade | null, ports: UpgradeJobPorts): Promise<void> {
     const currentGateway = getUpgradingGateway(upgrade);
     if (upgrade?.state !== 'running' || currentGateway === null) return;
     const isThisGateway = currentGateway.node === ports.node;
@@ -40,7 +40,7 @@ export class UpgradeJob {
       : watchPeer(currentGateway.node, ports)
     ).catch(({ message }: Error): StepOutcome => ({ kind: 'waits', reason: message }));
     this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.reason : '';
-    const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
+    const { revision, step, patienceMs: timeoutMs } = upgrade;
     if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
       this.#lastOutcome = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
     const elapsedMs = ports.nowMs() - this.#lastOutcome.sinceMs;
@@ -60,14 +60,14 @@ export class UpgradeJob {
   }
 
   /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
-  #isOverdue(upgrade: Upgrade, { node }: JobPorts, elapsedMs: number): boolean {
+  #isOverdue(upgrade: Upgrade, { node }: UpgradeJobPorts, elapsedMs: number): boolean {
     const isVerifying =
       getUpgradingGateway(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
-    return (isVerifying ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
+    return (isVerifying ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs;
   }
 }
 
-async function watchPeer(node: string, { isResponding, name }: JobPorts): Promise<StepOutcome> {
+async function watchPeer(node: string, { isResponding, name }: UpgradeJobPorts): Promise<StepOutcome> {
   if ((await isResponding(node)) !== false) return { kind: 'goes-on', reason: '' };
   return { kind: 'waits', reason: `it is not responding to ${name}` };
 }

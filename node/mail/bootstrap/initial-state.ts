@@ -31,14 +31,14 @@ export async function ensureInitialState(
     atMs,
   });
   await ca.ensure(meta('authority'));
-  const { length } = await ledger.readStream(RULE_SET_STREAM);
-  if (length < 2) {
+  const { length: eventCount } = await ledger.readStream(RULE_SET_STREAM);
+  if (eventCount < 2) {
     const save = {
       type: 'SaveRuleBookDraft' as const,
       book: initialRuleSet(settings),
       at: atMs,
     };
-    if (length === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
+    if (eventCount === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
     const publish = { type: 'PublishRuleBookDraft' as const, at: atMs };
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, meta('publish'));
   }

@@ -4,8 +4,8 @@ import { concatChunks } from '#domain/formats/mime/text.ts';
 import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { documentBytes } from '#node/partners/webmail/mailbox/message-document.ts';
 import {
-  embeddedFiles,
-  messageFiles,
+  findEmbeddedFiles,
+  listMessageFiles,
   messageParts,
   parseMessage,
 } from '#node/partners/webmail/mailbox/message-parts.ts';
@@ -53,8 +53,8 @@ export async function readMessageContent(octets: Octets | null): Promise<Message
     showsRemoteImages: false,
     omitsLinkNotes: true,
   });
-  const embedded = embeddedFiles(parsed, body);
-  const files = messageFiles(parsed, body, LANGUAGE).filter((_, index) => !embedded.has(index));
+  const embedded = findEmbeddedFiles(parsed, body);
+  const files = listMessageFiles(parsed, body, LANGUAGE).filter((_, index) => !embedded.has(index));
   return {
     hasHtml: body.parts.length > 1 || body.parts.some(({ kind }) => kind !== 'text'),
     attachments: files.map((file) => ({

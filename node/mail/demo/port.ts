@@ -7,6 +7,7 @@ export type OpenedMessage = PartnerView & Pick<MessageContent, 'hasHtml' | 'atta
 
 export interface MessageRequest {
   readonly id: string;
+  /** The CAs and keys that the partner trusts. */
   readonly known: PartnerTrustStore;
 }
 

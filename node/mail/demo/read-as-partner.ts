@@ -70,6 +70,7 @@ interface ReadResult {
 export interface ReadRequest {
   readonly raw: Uint8Array;
   readonly recipients: readonly string[];
+  /** The CAs and keys that the partner trusts. */
   readonly known: PartnerTrustStore;
   readonly atMs: number;
 }

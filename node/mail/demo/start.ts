@@ -63,15 +63,16 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 };
 
 function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartner): Handlers<MailboxPort> {
-  const find = (id: string): { mail: StoredMessage; raw: Buffer } => {
-    const mail = messages.list().find((item) => item.id === id);
+  const find = (id: string): { message: StoredMessage; raw: Buffer } => {
+    const message = messages.list().find((item) => item.id === id);
     const raw = messages.raw(id);
-    if (!mail || raw === null) throw Object.assign(new Error(`no message ${id}`), { code: 'no-such-mail' });
-    return { mail, raw };
+    if (!message || raw === null)
+      throw Object.assign(new Error(`no message ${id}`), { code: 'no-such-mail' });
+    return { message, raw };
   };
   const toReadRequest = ({ id, known }: MessageRequest): ReadRequest => {
-    const { mail, raw } = find(id);
-    return { raw, recipients: mail.recipients, known, atMs: Date.now() };
+    const { message, raw } = find(id);
+    return { raw, recipients: message.recipients, known, atMs: Date.now() };
   };
   const loadContent = async (id: string): Promise<MessageContent> => {
     const known = { authorities: [], openPgpKeys: [] }; // Needed only to verify signatures.
@@ -88,7 +89,7 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
     document: async ({ id }) => ({ html: (await loadContent(id)).document() }),
     attachment: async ({ id, index }) => (await loadContent(id)).attachment(index),
     answer: (request) =>
-      replyAsPartner(layout, partner, find(request.id).mail.sender, toReadRequest(request)),
+      replyAsPartner(layout, partner, find(request.id).message.sender, toReadRequest(request)),
     clear: () => messages.clear(),
   };
 }

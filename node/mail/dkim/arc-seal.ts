@@ -17,13 +17,13 @@ const ARC_FIELD_NAMES = ['arc-authentication-results', 'arc-message-signature', 
  * no set can be added.
  */
 export async function buildArcFields(
-  mail: MailParts,
+  message: MailParts,
   { domain, key }: Signer,
   { results, chain }: { readonly results: string; readonly chain: 'none' | 'pass' | 'fail' },
   keys: Pick<KeysPort, 'sign'>,
   nowMs: number,
 ): Promise<Buffer | null> {
-  const { sets, isComplete } = parseArcSets(mail.header);
+  const { sets, isComplete } = parseArcSets(message.header);
   const count = sets.length;
   if (count >= SETS_MAX || hasFailed(sets)) return null;
   // A chain fails if one of our rules removed part of it. If all of it was removed, the status is `none`.
@@ -31,10 +31,10 @@ export async function buildArcFields(
   const instance = count + 1;
   const timestamp = Math.floor(nowMs / 1000);
   const { algorithm, selector } = key;
-  const { names, text } = selectSignedFields(mail.header, ['DKIM-Signature']);
+  const { names, text } = selectSignedFields(message.header, ['DKIM-Signature']);
   const messageSignature =
     `ARC-Message-Signature: i=${instance}; a=${algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
-    `\ts=${selector}; t=${timestamp};\r\n\th=${names};\r\n\tbh=${await mail.bodyHash()};\r\n\tb=`;
+    `\ts=${selector}; t=${timestamp};\r\n\th=${names};\r\n\tbh=${await message.bodyHash()};\r\n\tb=`;
   const signed = withSignature(
     messageSignature,
     await signWithDkimKey(keys, key, text + unsignedField(messageSignature)),

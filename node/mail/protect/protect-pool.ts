@@ -34,7 +34,7 @@ export type ProtectPool = PoolFor<'message'> &
   PoolFor<'preview'> &
   PoolFor<'archive'>;
 
-export function protectPool(options: Omit<PoolOptions<ProtectJob, MainPort>, 'entry'>): ProtectPool {
+export function createProtectPool(options: Omit<PoolOptions<ProtectJob, MainPort>, 'entry'>): ProtectPool {
   const entry = new URL('./worker.ts', import.meta.url);
   return createWorkerPool<ProtectJob, unknown, MainPort>({ ...options, entry }) as ProtectPool;
 }

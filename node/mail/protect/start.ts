@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterClient } from '#node/cluster/administration/client.ts';
+import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
@@ -36,12 +36,12 @@ import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts
 import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
-import { listenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
+import { createListenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { accountChangesJob } from '#node/mail/protect/webmail/account-changes.ts';
 import { handOverPassword } from '#node/mail/protect/webmail/hand-over-password.ts';
-import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
@@ -92,13 +92,13 @@ import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
 import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
-import { protectPool } from './protect-pool.ts';
+import { createProtectPool } from './protect-pool.ts';
 import { createPreviewGate } from './quarantine/preview-gate.ts';
 import { serveQuarantine } from './quarantine/quarantine-server.ts';
-import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/release-watcher.ts';
+import { applyReleaseRequest, createMethodFinder, releaseJob } from './quarantine/release-watcher.ts';
 import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
-import { challengeHandler } from './requests/acme-challenges.ts';
+import { createChallengeHandler } from './requests/acme-challenges.ts';
 import { createCertificateWaits } from './requests/await-certificate.ts';
 import { retryUntilOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
@@ -109,12 +109,12 @@ import { createSmsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
 import { createDispatcher, isSmallMessage, openInFlight } from './spool/dispatcher.ts';
 import { createMessageFinisher } from './spool/finish-message.ts';
-import { pipelineStateWriter } from './spool/pipeline-state.ts';
+import { createPipelineStateWriter } from './spool/pipeline-state.ts';
 import { quarantineMessage } from './spool/quarantine-message.ts';
-import { spoolCommands } from './spool/spool-commands.ts';
+import { createSpoolCommands } from './spool/spool-commands.ts';
 import { openSystemQueue } from './spool/system-queue.ts';
 import { tlsFallbackJob } from './spool/tls-fallback.ts';
-import { findRecalledRecipients, recallHandler } from './webmail/sender-requests.ts';
+import { createRecallHandler, findRecalledRecipients } from './webmail/sender-requests.ts';
 
 type Deps = Awaited<ReturnType<typeof connect>>;
 
@@ -138,7 +138,7 @@ export const start: StartProcess = async (context) => {
   const { pool, dispatch } = pipeline;
   const runLevel = followRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
-  const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
+  const commands = createSpoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
   const quarantineServer = await serveQuarantine(
     layout,
     pool,
@@ -161,7 +161,7 @@ export const start: StartProcess = async (context) => {
     releaseJob({
       ...deps,
       position: () => models.revision + pipeline.splits(),
-      possible: availableMethods(models, handleRequest),
+      possible: createMethodFinder(models, handleRequest),
       hasNewKeys: (address, methods) => search.hasNewKeys(address, methods),
       async areResolved(addresses) {
         await directory.prefetch(addresses);
@@ -203,7 +203,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const { node, hostname } = settings;
   const nowMs = (): number => Date.now();
   const eventLog = shutdown.add(createLedgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
+  const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
   const keys = shutdown.add(createKeysClient(layout));
   const pdfKeys = shutdown.add(createPdfKeysClient(layout));
   const fetch = shutdown.add(createFetchClient(layout));
@@ -237,12 +237,12 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   });
   shutdown.add(feed);
   shutdown.add(startJobs(log, [mergeJob]));
-  const authority = createCa(ledger);
+  const certificateAuthority = createCa(ledger);
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
-  const state = pipelineStateWriter(layout);
+  const state = createPipelineStateWriter(layout);
   const publicHost = (): string | null => publicRootsHost(settings, models);
   const search = createPartnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
   const authorities = shutdown.add(trackUntrustedCas(layout, nowMs));
@@ -274,7 +274,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     keys,
     pdfKeys,
     fetch,
-    certificateAuthority: authority,
+    certificateAuthority,
     authorities,
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
@@ -332,8 +332,8 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     importOpenPgpKey: createOpenPgpKeyImporter(learnPorts),
     areKept: createStoredKeyCheck(learnPorts),
     pdfPassword: retryUntilOffline(deps, createPdfPasswordHandler(deps)),
-    mailbox: retryUntilOffline(deps, mailboxHandler(deps)),
-    takeBack: recallHandler({ ...deps, write: createSystemMailWriter(deps) }),
+    mailbox: retryUntilOffline(deps, createMailboxHandler(deps)),
+    takeBack: createRecallHandler({ ...deps, write: createSystemMailWriter(deps) }),
     recalledWhileWaiting: (message) => findRecalledRecipients(deps, message),
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
@@ -341,8 +341,8 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     timeStamp: createTimeStampProvider(deps),
     readDocuments: shutdown.add(lazyDocumentProcesses(deps.log)).read,
     lookUpTls: createTlsLookup(deps),
-    challenges: challengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),
-    organisationOfListener: listenerOrganisationLookup(deps.settings),
+    challenges: createChallengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),
+    organisationOfListener: createListenerOrganisationLookup(deps.settings),
   });
   return withArrivalRecording(deps, handleRequest);
 }
@@ -404,7 +404,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     } satisfies PipelineSettings,
     onRequest: handleRequest,
   };
-  const pool = protectPool({
+  const pool = createProtectPool({
     ...workerOptions,
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
@@ -420,7 +420,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     },
   });
   const archive = shutdown.add(
-    createArchiveCalls(() => protectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
+    createArchiveCalls(() => createProtectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
   );
   shutdown.add(pool);
   /** Counts the quarantines whose release condition may already be met. */

@@ -35,12 +35,12 @@ export class BodyReader {
   readonly #afterLf: State;
 
   /**
-   * `dots`: true for DATA, false for BDAT (RFC 3030), which has no dot-stuffing or terminator. `lfEndsLines`: the
+   * `usesDotStuffing`: true for DATA, false for BDAT (RFC 3030), which has no terminator. `lfEndsLines`: the
    * client ends its commands with a bare LF, so it will end the message that way too.
    */
-  constructor(dots: boolean, lfEndsLines = false) {
-    this.#usesDotStuffing = dots;
-    this.#afterLf = lfEndsLines ? 'start' : dots ? 'bare-lf' : 'text';
+  constructor(usesDotStuffing: boolean, lfEndsLines = false) {
+    this.#usesDotStuffing = usesDotStuffing;
+    this.#afterLf = lfEndsLines ? 'start' : usesDotStuffing ? 'bare-lf' : 'text';
   }
 
   read(octets: Uint8Array): BodyPieces {

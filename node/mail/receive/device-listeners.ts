@@ -2,7 +2,7 @@
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ListenerSettings } from './server.ts';
 
-export function listenersForDevices({ receive: { submission } }: Settings): ListenerSettings[] {
+export function buildDeviceListeners({ receive: { submission } }: Settings): ListenerSettings[] {
   if (!submission) return [];
   const { address, peers, proxyProtocol, port, tlsPort } = submission;
   const toListeners = (name: string, listenPort: number | 'none', isTls: boolean): ListenerSettings[] =>

@@ -23,7 +23,7 @@ const CACHE_ENTRIES_MAX = 1000;
 export type EtrnHandler = (command: Buffer, session: Omit<SessionInfo, 'receivedAtMs'>) => Promise<Reply>;
 
 /** `folder` is where `send` picks up requests. */
-export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
+export function createEtrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
   const replies = new LRUCache<string, Promise<Reply>>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
   async function isAllowed(domain: string, peerAddress: string): Promise<boolean> {

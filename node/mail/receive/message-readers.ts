@@ -12,7 +12,7 @@ export interface LineHandling {
 }
 
 /** `onEnd` sends the reply. Commands after the message wait for it. */
-export function dataConsumer(
+export function createDataConsumer(
   sink: MessageSink,
   lines: LineHandling,
   onEnd: () => Promise<void>,
@@ -31,7 +31,7 @@ export function dataConsumer(
  * Consumes one chunk of `sizeBytes` > 0. `lines` is null for a binary message. Without a sink the data is discarded, so
  * that the commands after it are still read correctly (RFC 3030 §4.2).
  */
-export function chunkConsumer(
+export function createChunkConsumer(
   sink: MessageSink | null,
   lines: LineHandling | null,
   sizeBytes: number,

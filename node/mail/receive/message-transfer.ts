@@ -10,8 +10,8 @@ import type { ReceiveContext } from './context.ts';
 import { IncomingMessage } from './incoming-message.ts';
 import { LineEndRepair } from './line-end-repair.ts';
 import {
-  chunkConsumer,
-  dataConsumer,
+  createChunkConsumer,
+  createDataConsumer,
   endChunks,
   type LineHandling,
   type MessageSink,
@@ -203,7 +203,7 @@ export class MessageTransfer {
     const open = this.#getOrBegin(transaction);
     const repair = transaction.isFromInside ? createLineEndRepair(transaction) : null;
     const lines = { reader: new BodyReader(true, lfEndsLines), repair };
-    this.#session.divertTo(dataConsumer(open.sink, lines, () => this.#finish(open)));
+    this.#session.divertTo(createDataConsumer(open.sink, lines, () => this.#finish(open)));
   }
 
   /** `rejection` is set if no message is allowed now. The chunk is still read. */
@@ -240,7 +240,7 @@ export class MessageTransfer {
     };
     if (sizeBytes === 0) void onChunkEnd().then(callback);
     else {
-      this.#session.divertTo(chunkConsumer(open?.sink ?? null, lines, sizeBytes, onChunkEnd));
+      this.#session.divertTo(createChunkConsumer(open?.sink ?? null, lines, sizeBytes, onChunkEnd));
       callback();
     }
   }

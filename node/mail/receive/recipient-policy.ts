@@ -28,7 +28,7 @@ export type RecipientPolicyFile = z.infer<typeof policyFileSchema>;
 interface Snapshot {
   readonly domains: readonly string[];
   readonly checks: ReadonlyMap<string, RecipientCheck>;
-  readonly people: ReadonlySet<string>;
+  readonly users: ReadonlySet<string>;
   readonly isServedByRule: Matcher;
   /** For domains whose organisation has its own rules. */
   readonly ownRules: ReadonlyMap<string, Matcher>;
@@ -66,7 +66,7 @@ export function openRecipientPolicy(
       return domains.find((domain) => hostname.endsWith(`.${domain}`)) ?? domains[0] ?? null;
     },
     classify(address) {
-      const { checks, people, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
+      const { checks, users, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
       const lower = address.toLowerCase();
       const at = lower.lastIndexOf('@');
       const domain = lower.slice(at + 1);
@@ -77,7 +77,7 @@ export function openRecipientPolicy(
       if (check === 'mail-server') return 'ask';
       if (check !== 'people') return 'known';
       const isUser = (candidate: string): boolean =>
-        people.has(candidate) || people.has(candidate.replace(/\+[^@]*@/, '@'));
+        users.has(candidate) || users.has(candidate.replace(/\+[^@]*@/, '@'));
       if (isUser(lower) || BATV_FORMS.some((form) => isUser(lower.replace(form, '$1')))) return 'known';
       // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
       return isRewrittenSender(lower) || lower.slice(0, at) === 'abuse' ? 'ask' : 'unknown';
@@ -95,7 +95,7 @@ const BATV_FORMS = [
 const EMPTY_SNAPSHOT: Snapshot = {
   domains: [],
   checks: new Map(),
-  people: new Set(),
+  users: new Set(),
   isServedByRule: () => false,
   ownRules: new Map(),
 };
@@ -105,7 +105,7 @@ function parseSnapshot(text: string): Snapshot {
   return {
     domains,
     checks: new Map(domains.map((domain) => [domain, checks[domain] ?? DEFAULT_RECIPIENT_CHECK])),
-    people: new Set(people),
+    users: new Set(people),
     isServedByRule: ruleOnlyRecipientMatcher(ruled),
     ownRules: new Map(
       ownRules.flatMap((organisationRules) => {

@@ -55,7 +55,7 @@ export function createRecipientVerifier(
     if (cached) return cached;
     const { createRouter } = await import('#node/mail/routing/mailer-table.ts');
     route ??= createRouter(send.routes);
-    const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
+    const spec = findCloudRoute(cloudPeers(), key) ?? route(address, false);
     // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.target.kind === 'mx' && !spec.target.isNamed) return 'unsure';
     const server = getServer(spec.key);
@@ -119,7 +119,7 @@ export function createRecipientVerifier(
 }
 
 /** The host that `send` delivers to. This process lacks the gateway's certificate, so the host treats it as any other client. */
-function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationSpec | null {
+function findCloudRoute(clouds: readonly CloudPeer[], address: string): DestinationSpec | null {
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const mailboxHost = clouds.find((cloud) => cloud.mailboxHost && cloud.domains.has(domain))?.mailboxHost;
   if (!mailboxHost) return null;

@@ -52,7 +52,7 @@ export interface Admission {
   isNamedPeer(address: string): boolean;
   /** Whether this is a load balancer's own address. */
   isBalancer(address: string): boolean;
-  /** The checks that a balancer was spared when it connected, for when it begins a message. */
+  /** Runs the checks that were skipped when a load balancer connected. Called when it begins a message. */
   checkBalancer(): Rejection | null;
   /** Counts the connection against this client from now on. Returns false if it has too many. */
   countAs(address: string): boolean;
@@ -353,7 +353,7 @@ export class ReceiveSession extends SMTPConnection {
     this.#checkPolicy(input, checkMailFrom, command, callback, () => {
       if (this.#transaction) this.#reply(REPLIES.nestedMail);
       else this.#mailFrom(withoutAuthParameter(command));
-      if (input?.rule?.rule.received) this.#transaction?.addHeaderCheck(receivedCheck(input.rule));
+      if (input?.rule?.rule.received) this.#transaction?.addHeaderCheck(createReceivedCheck(input.rule));
       callback();
     });
   }
@@ -486,7 +486,7 @@ export class ReceiveSession extends SMTPConnection {
   /** RFC 4954 §4. */
   override handler_AUTH(command: Buffer, callback: Done): void {
     const [, requested = '', initial, ...extra] = command.toString('latin1').split(/ +/);
-    const mechanism = MECHANISMS.find((item) => item === requested.toUpperCase());
+    const mechanism = MECHANISMS.find((candidate) => candidate === requested.toUpperCase());
     const rejection = this.#checkAuth(mechanism, extra.length > 0);
     if (rejection !== null || mechanism === undefined) {
       this.#reply(rejection ?? REPLIES.unknownMechanism);
@@ -636,7 +636,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 }
 
-const receivedCheck =
+const createReceivedCheck =
   (rule: CompiledRule): HeaderCheck =>
   (header) => {
     const lines = header

@@ -25,14 +25,14 @@ import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { openCloudPeers } from './cloud/cloud-servers.ts';
-import { unverifiedReporter } from './cloud/unverified-connections.ts';
+import { createUnverifiedReporter } from './cloud/unverified-connections.ts';
 import { createDnsChecker } from './connection-policy/dns-checks.ts';
 import { openPolicyFile } from './connection-policy/policy-file.ts';
 import { RateLimiter } from './connection-policy/rate-limiter.ts';
 import type { ReceiveContext } from './context.ts';
-import { listenersForDevices } from './device-listeners.ts';
+import { buildDeviceListeners } from './device-listeners.ts';
 import { openDeviceAccess } from './devices/device-access.ts';
-import { etrnHandler } from './etrn.ts';
+import { createEtrnHandler } from './etrn.ts';
 import { startHealthServer } from './health-server.ts';
 import { notReadyReason } from './readiness.ts';
 import { openRecipientPolicy } from './recipient-policy.ts';
@@ -50,7 +50,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }
-  const writeState = stateWriter(layout.trace, log);
+  const writeState = createStateWriter(layout.trace, log);
   const shutdown = new ShutdownStack();
   const spool = await SpoolWriter.open({
     incoming: layout.spoolIncoming,
@@ -69,8 +69,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   let stopping = false;
   let lacksHolder = false;
   const runLevel = followRunLevel(layout, log);
-  const copies = shutdown.add(createSecondCopy(layout, settings.node, log));
-  shutdown.add(spool); // Closed before `copies`, which its last commits need.
+  const secondCopy = shutdown.add(createSecondCopy(layout, settings.node, log));
+  shutdown.add(spool); // Closed before `secondCopy`, which its last commits need.
   const deviceAccess = openDeviceAccess(layout, log);
   shutdown.add(deviceAccess.activity);
   const policy = openPolicyFile(layout, settings, log);
@@ -84,7 +84,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     rates: new RateLimiter(),
     dns: createDnsChecker(settings.fetch.resolver),
     spool,
-    secondCopy: copies,
+    secondCopy,
     journal,
     log,
     recipients: openRecipientPolicy(layout, log),
@@ -93,15 +93,15 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     wantsCertificates: () =>
       deviceAccess.devices.usesCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
-    reportUnverified: unverifiedReporter(layout, log),
+    reportUnverified: createUnverifiedReporter(layout, log),
     checkpoints: shutdown.add(new Checkpoints()),
-    etrn: etrnHandler(layout.queueRequests, settings, log),
+    etrn: createEtrnHandler(layout.queueRequests, settings, log),
     logHead: () => readPublishedHead(layout.publishedHead),
     isStopping: () => stopping,
     acceptsMail: () => runLevel() === 'running',
     lacksHolder: () => lacksHolder,
   };
-  const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
+  const listeners = [...settings.receive.listeners, ...buildDeviceListeners(settings)];
   const certificate = await loadListenerCertificate({ settings, layout, log }, 'receive');
   const peers = new PeerCounts();
   const servers = listeners.map(
@@ -112,9 +112,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     for (const server of servers) server.useCertificate(renewed);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
-  await waitUntil(REPLICA_WAIT_MS, () => copies.isReady());
+  await waitUntil(REPLICA_WAIT_MS, () => secondCopy.isReady());
   const checkHolders = async (): Promise<void> => {
-    lacksHolder = await copies.lacksHolder();
+    lacksHolder = await secondCopy.lacksHolder();
   };
   await checkHolders();
   shutdown.add(
@@ -147,7 +147,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 };
 
 /** Writes `receive.state.json` in the trace folder, for the health page. Under the permission model, the folder already exists. */
-function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
+function createStateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
   const path = join(folder, 'receive.state.json');
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return (state) => {

@@ -16,7 +16,7 @@ export interface RouteExplanation {
   readonly row: number | null;
   /** That row's `domain`. */
   readonly pattern: string;
-  /** That row's `name`, if it was asked for by name. */
+  /** That row's `name`, if the route was requested by name. */
   readonly name?: string;
   /** The names of the routes that a rule can choose instead. */
   readonly named?: readonly string[];
@@ -65,10 +65,7 @@ export function explainRoute(
     ...(via !== undefined && { name: via }),
     ...(named.length > 0 && { named }),
     passedOver,
-    hops: [
-      toHop(spec.target, spec.port),
-      ...(spec.others ?? []).map((item) => toHop(item.target, item.port)),
-    ],
+    hops: [toHop(spec.target, spec.port), ...(spec.others ?? []).map((hop) => toHop(hop.target, hop.port))],
     takeTurns: spec.spread ?? false,
     tls: spec.tls,
     user: spec.user,

@@ -121,7 +121,7 @@ export function compilePattern(pattern: string): (address: string, domain: strin
   }
   if (lowerPattern.startsWith('.')) return (_address, domain) => domain.endsWith(lowerPattern);
   if (!lowerPattern.includes('*')) return (_address, domain) => domain === lowerPattern;
-  const matchesText = textPattern(lowerPattern);
+  const matchesText = compileTextPattern(lowerPattern);
   return (_address, domain) => matchesText(domain);
 }
 
@@ -136,7 +136,7 @@ export function rowFinder(rows: readonly RouteRow[]): (address: string) => Route
   };
 }
 
-export const namedRoute = (rows: readonly RouteRow[], name: string): RouteRow | null =>
+export const findNamedRoute = (rows: readonly RouteRow[], name: string): RouteRow | null =>
   rows.find((row) => row.name === name) ?? null;
 
 /** Returns the destination for an address. `requireTls` forces verified TLS, whatever the table says (RFC 8689 §4.2.1). */
@@ -148,7 +148,7 @@ export type Router = (
 ) => DestinationSpec;
 
 /** This gateway's external listener as a destination; null if there is none. */
-export function ownListener({ listeners }: Settings['receive']): DestinationSpec | null {
+export function findOwnListener({ listeners }: Settings['receive']): DestinationSpec | null {
   // Exclude listeners that trust an upstream gateway's status.
   const candidates = listeners.filter(({ zone, afterGateway }) => zone === 'outside' && !afterGateway);
   const listener = candidates.find(({ peers }) => peers.length === 0) ?? candidates[0];
@@ -168,7 +168,7 @@ export function createRouter(rows: readonly RouteRow[], listener: DestinationSpe
     if (reentersGateway && listener) return listener;
     const domain = domainOf(address);
     const name = header?.route;
-    const row = name === undefined ? findRow(address) : namedRoute(rows, name);
+    const row = name === undefined ? findRow(address) : findNamedRoute(rows, name);
     if (row === null && name !== undefined) return unknownRoute(name);
     const mustVerify = requireTls || (header?.verifiesApprovedRoute && row?.tlsMethod);
     const tls = mustVerify ? 'verified' : (row?.tls ?? 'opportunistic');
@@ -231,7 +231,7 @@ function toHopTarget(host: string, domain: string): HopTarget {
 }
 
 /** Compiles a case-insensitive wildcard pattern such as `mail-*.example.org`. Matching takes linear time on any input. */
-export function textPattern(pattern: string): (text: string) => boolean {
+export function compileTextPattern(pattern: string): (text: string) => boolean {
   const [first = '', ...parts] = pattern.toLowerCase().split(/\*+/);
   const last = parts.pop();
   return (input) => {
@@ -264,7 +264,7 @@ export function createRetryPolicyLookup(send: Settings['send']): RetryPolicyLook
   if (!hasOverrides) return () => send;
   const findRow = rowFinder(send.routes);
   return (address, route) => {
-    const row = route === undefined ? findRow(address) : namedRoute(send.routes, route);
+    const row = route === undefined ? findRow(address) : findNamedRoute(send.routes, route);
     return {
       retryAfterMs: row?.retryAfterMs ?? send.retryAfterMs,
       lifetimeMs: row?.lifetimeMs ?? send.lifetimeMs,

@@ -12,16 +12,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type Router } from '#node/mail/routing/mailer-table.ts';
 import {
+  createSmtpTlsOptions,
   MODERN_TLS,
   type SmtpTlsOptions,
-  smtpTlsOptions,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
+import { createSealedFileReader, type OpenBox } from './queue/queue-key.ts';
 
 const POLL_MS = 250; // The same interval as in `receive`, so that accepted mail is not sent by an outdated route.
 const START_ATTEMPTS_MAX = 40; // `protect` may still be encrypting the file to a new queue key.
@@ -56,7 +56,7 @@ const UNKNOWN_ROUTE: Omit<CloudRoute, 'name'> = {
 
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
   let routes: readonly CloudRoute[] = [];
-  const read = sealedFileReader<CloudFile>(path, openBox);
+  const read = createSealedFileReader<CloudFile>(path, openBox);
   const contexts = new Map<string, SmtpTlsOptions>();
 
   async function run(): Promise<void> {
@@ -84,6 +84,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     const domain = domainOf(address);
     if (cloud?.test) {
       const test = routes.find(({ name }) => name === cloud.test?.server);
+      // `way` is the digest of the route that the test message was created for.
       const isCurrent = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
       const route = isCurrent ? test : { ...UNKNOWN_ROUTE, name: cloud.test.server };
       return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
@@ -99,7 +100,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     if (cached) return cached;
     const extraCas = caFile === null ? [] : [readPemFile(caFile)];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
-    const result = smtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
+    const result = createSmtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
     contexts.set(key, result);
     return result;
   }
@@ -121,7 +122,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
         password: user?.password ?? '',
         tlsOptions: getTlsOptions(route.identity, key),
         prefixHeader: (header) =>
-          markerField(routes.find(({ name }) => name === route.name) ?? route, direction, header),
+          buildMarkerField(routes.find(({ name }) => name === route.name) ?? route, direction, header),
       },
     };
   }
@@ -139,7 +140,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 }
 
 /** The field by which the customer's rules, and the gateway itself, recognise a message that has already been processed. */
-function markerField(
+function buildMarkerField(
   { name, words: secrets }: CloudRoute,
   direction: Direction,
   { cloud }: QueueHeader,

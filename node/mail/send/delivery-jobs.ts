@@ -138,7 +138,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     const withTenantHeader =
       message && tenant ? withPrefix(message, tenant.prefixHeader(attempt.header)) : message;
     const payload =
-      withTenantHeader && webmail ? webmailPayload(withTenantHeader, webmail) : withTenantHeader;
+      withTenantHeader && webmail ? toWebmailPayload(withTenantHeader, webmail) : withTenantHeader;
     const end = payload === null ? 'unreadable' : await transmit(attempt, progress, slot, payload);
     if (end === 'unreadable') {
       attempt.unreadable = true;
@@ -209,7 +209,10 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
 }
 
 /** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
-function webmailPayload(message: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
+function toWebmailPayload(
+  message: QueuedMessage,
+  { delivery, headerBytes }: QueuedForWebmail,
+): QueuedMessage {
   const json = Buffer.from(JSON.stringify(delivery));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(json.length);

@@ -84,7 +84,7 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
     void report(path, applied); // The next command does not wait for running SMTP transactions.
   }
 
-  /** `queuedByMs`: a command for a domain spares the messages that were queued after it had been given. */
+  /** `queuedByMs`: a command for a domain skips the messages that were queued after this time. */
   async function run(command: QueueCommand, queuedByMs: number): Promise<AppliedCommand[]> {
     if (command.command === 'forget') {
       for (const queueId of command.queueIds) ports.fence.forget(toSpoolId(queueId));
@@ -122,8 +122,8 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
 
   async function report(commandFile: string, applied: readonly AppliedCommand[]): Promise<void> {
     const result: CommandResult = {};
-    for (const item of applied) {
-      const outcome = await item.outcome;
+    for (const command of applied) {
+      const outcome = await command.outcome;
       result[outcome] = (result[outcome] ?? 0) + 1;
     }
     try {
@@ -153,7 +153,7 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
  * These requests have their own folder and format, because `receive` is exposed to the Internet and must not be able to
  * hold or delete mail (node/storage/queue/flush-request.ts).
  */
-export function etrnRequestHandler(
+export function createEtrnRequestHandler(
   folder: string,
   scheduler: Pick<Scheduler, 'tryNow'>,
   log: Log,

@@ -70,7 +70,7 @@ export function isReportRequested(
   return recipient.notify.includes(NOTIFY_VALUES[kind]);
 }
 
-export function reportEnqueuer(
+export function createReportEnqueuer(
   writer: QueueWriter,
   hostname: string,
   readOriginal: OriginalReader,

@@ -24,9 +24,9 @@ import {
   stateDuring,
   waitingIndices,
 } from './attempts/attempt.ts';
-import { attemptCheckpoints } from './attempts/attempt-checkpoints.ts';
+import { createAttemptCheckpointer } from './attempts/attempt-checkpoints.ts';
 import { type FollowUpPorts, queueFollowUps } from './attempts/follow-up.ts';
-import { nextStep } from './attempts/retry-schedule.ts';
+import { planNextStep } from './attempts/retry-schedule.ts';
 import { type FallbackPorts, fallBack } from './attempts/tls-fallback.ts';
 import type { Connection } from './connections/connection.ts';
 import { parseDomainPattern } from './domain-pattern.ts';
@@ -79,7 +79,7 @@ export interface Settlement {
 
 export function createSettlement(ports: SettlementPorts): Settlement {
   const { journal, progress, now } = ports;
-  const checkpoint = attemptCheckpoints(journal, now);
+  const checkpoint = createAttemptCheckpointer(journal, now);
 
   function trace(
     attempt: Attempt,
@@ -228,7 +228,13 @@ export function createSettlement(ports: SettlementPorts): Settlement {
       attempt.lastAnswer = reasons.at(-1) ?? NOT_TRIED;
     if (attempt.held || attempt.unreadable)
       return journal.put({ ...stateDuring(attempt, now()), held: true });
-    const step = nextStep(attempt, waiting, now(), ports, ports.clock.slackMs(attempt.header.createdAtMs));
+    const step = planNextStep(
+      attempt,
+      waiting,
+      now(),
+      ports,
+      ports.clock.slackMs(attempt.header.createdAtMs),
+    );
     const undeliverable = new Set([...attempt.unbounceable, ...step.expired]);
     if (undeliverable.size > 0 && isReport(attempt) && backscatterRisk(attempt) === null)
       return holdReport(attempt, waiting);
@@ -387,9 +393,9 @@ function retainRejected(attempt: Attempt, index: number, result: DeliveryResult)
 
 /** Reconstructs a recipient's last result from the text and server stored in the journal. */
 function getLastResult(attempt: Attempt, index: number): DeliveryResult {
-  const { answer: result, nextHop } = attempt.recipients[index] ?? {};
-  const isShared = !result && attempt.recipients.every((other) => other.answer === '');
-  const text = (isShared ? attempt.lastAnswer : result) || NOT_TRIED;
+  const { answer: recipientReply, nextHop } = attempt.recipients[index] ?? {};
+  const isShared = !recipientReply && attempt.recipients.every((other) => other.answer === '');
+  const text = (isShared ? attempt.lastAnswer : recipientReply) || NOT_TRIED;
   const last = /^[45]\d\d[ -]/.test(text)
     ? parseReplyResult(text, false)
     : localResult('later', '4.4.1', text);

@@ -12,7 +12,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import { createRetryPolicyLookup, createRouter, ownListener } from '#node/mail/routing/mailer-table.ts';
+import { createRetryPolicyLookup, createRouter, findOwnListener } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
@@ -41,8 +41,8 @@ import { openQueuedMessage } from './queue/queued-message.ts';
 import type { SendTrace } from './queue/send-trace.ts';
 import { openStateJournal } from './queue/state-journal.ts';
 import { watchFolder } from './queue/watched-folder.ts';
-import { type CommandRunner, createCommandRunner, etrnRequestHandler } from './queue-commands.ts';
-import { type OriginalReader, reportEnqueuer } from './reports.ts';
+import { type CommandRunner, createCommandRunner, createEtrnRequestHandler } from './queue-commands.ts';
+import { createReportEnqueuer, type OriginalReader } from './reports.ts';
 import { createScheduler } from './scheduler.ts';
 import { createSettlement } from './settlement.ts';
 import { createDaneChecks } from './tls/dane-check.ts';
@@ -86,7 +86,8 @@ export async function startSending(
   const writer = shutdown.add(withReportsSigned(createQueueWriter(layout), layout));
   const clock = watchClock(layout, log);
   const journal = await openStateJournal(layout, log, onBroken, (state) => {
-    const noticeAtMs = state.delayTold ? Infinity : state.queuedAtMs + send.delayNoticeAfterMs; // legacy name
+    // `delayTold`: the delay notification has already been sent.
+    const noticeAtMs = state.delayTold ? Infinity : state.queuedAtMs + send.delayNoticeAfterMs;
     return Math.min(state.expiresAtMs, noticeAtMs) + clock.slackMs(state.queuedAtMs);
   });
   shutdown.add(journal);
@@ -101,7 +102,7 @@ export async function startSending(
   const cloudRoutes = await openCloudRoutes({ path: layout.queueCloud, openBox, caFile, log });
   const webmail = await openWebmailRoutes(layout.queueWebmail, openBox, log);
   const queueFilePath = (queueId: string): string => `${layout.queueReady}/${queueFileName(queueId)}`;
-  const resultSettlement = createSettlement({
+  const settlement = createSettlement({
     journal,
     trace,
     now,
@@ -112,10 +113,10 @@ export async function startSending(
     log,
     enqueueFollowUps: (followUps) =>
       writer.write(followUps.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
-    enqueueReport: reportEnqueuer(
+    enqueueReport: createReportEnqueuer(
       writer,
       hostname,
-      originalReader(queueFilePath, openBox, log),
+      createOriginalReader(queueFilePath, openBox, log),
       createLetterheadReader(layout.queueLetterheads),
     ),
     requestFallback: (request) => requestFallback(layout, request),
@@ -137,12 +138,12 @@ export async function startSending(
   const nowNs = (): bigint => process.hrtime.bigint();
   const runLevel = followRunLevel(layout, log);
   const fence = createDeliveryFence({ path: layout.sendFence, progress, nowNs, log });
-  const common = { journal, settlement: resultSettlement, fence, log };
-  const deliveryScheduler = createScheduler({
+  const common = { journal, settlement, fence, log };
+  const scheduler = createScheduler({
     ...common,
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
     router: webmail.wrapRouter(
-      cloudRoutes.wrapRouter(createRouter(withStoredPasswords(settings), ownListener(settings.receive))),
+      cloudRoutes.wrapRouter(createRouter(withStoredPasswords(settings), findOwnListener(settings.receive))),
     ),
     openBox,
     queueFilePath,
@@ -154,12 +155,12 @@ export async function startSending(
   const runner: CommandRunner = createCommandRunner({
     ...common,
     folder: layout.queueCommands,
-    scheduler: deliveryScheduler,
+    scheduler,
     trace,
     now,
   });
   const retryWebmail = (server?: string): void =>
-    deliveryScheduler.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
+    scheduler.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const poller = await startWebmailPoller({
     layout,
     now,
@@ -174,21 +175,21 @@ export async function startSending(
   });
   const onQueueFile = (name: string, listed: boolean): void => {
     const queueId = parseQueueFileName(name);
-    if (queueId !== null) deliveryScheduler.submit(queueId, listed);
+    if (queueId !== null) scheduler.submit(queueId, listed);
   };
   const ready = await watchFolder(layout.queueReady, onQueueFile, log);
   const commands = await watchFolder(layout.queueCommands, runner.onFile, log);
-  const onEtrn = etrnRequestHandler(layout.queueRequests, deliveryScheduler, log);
+  const onEtrn = createEtrnRequestHandler(layout.queueRequests, scheduler, log);
   const etrnRequests = await watchFolder(layout.queueRequests, onEtrn, log);
   // Not a background job: an exception here is a bug, and must restart the process.
-  const tick = setInterval(() => deliveryScheduler.tick(), TICK_MS);
+  const tick = setInterval(() => scheduler.tick(), TICK_MS);
   const heartbeat = await startHeartbeat(context);
   log.info({ deferred: journal.waiting.size }, 'sending');
   // Stop every source of work at once, so that no delivery begins while the last ones finish.
   shutdown.add(() => {
     clearInterval(tick);
     for (const source of [ready, commands, etrnRequests, cloudRoutes, webmail, runner]) void source.stop();
-    return Promise.all([deliveryScheduler.stop(STOP_TIMEOUT_MS), poller.stop(), heartbeat?.close()]);
+    return Promise.all([scheduler.stop(STOP_TIMEOUT_MS), poller.stop(), heartbeat?.close()]);
   });
   return shutdown;
 }
@@ -204,7 +205,7 @@ async function startHeartbeat({ layout, log }: ProcessContext): Promise<UnixList
 }
 
 /** Reads what a delivery report quotes of a queued message. */
-function originalReader(
+function createOriginalReader(
   queueFilePath: (queueId: string) => string,
   openBox: OpenBox,
   log: Log,

@@ -8,7 +8,7 @@ import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
+import { createSealedFileReader, type OpenBox } from './queue/queue-key.ts';
 
 const POLL_MS = 250;
 const KEY_PREFIX = 'webmail/';
@@ -23,7 +23,7 @@ export interface WebmailRoutes {
 
 export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log): Promise<WebmailRoutes> {
   let file: WebmailFile | null = null;
-  const read = sealedFileReader<WebmailFile>(path, openBox);
+  const read = createSealedFileReader<WebmailFile>(path, openBox);
   const listeners: ((file: WebmailFile) => void)[] = [];
   /** Removed servers for which rerouting has already been logged. */
   const warned = new Set<string>();

@@ -57,8 +57,8 @@ async function dialFirst(
 ): Promise<Dialled> {
   const hops = await Promise.all(
     [spec, ...(spec.others ?? [])].map(async ({ target, port }) => {
-      const hosts =
-        target.kind === 'host' ? [target.host] : target.isNamed ? await mxHosts(target.domain, ownName) : [];
+      if (target.kind === 'host') return [{ host: target.host, port }];
+      const hosts = target.isNamed ? await resolveMxHosts(target.domain, ownName) : [];
       return hosts.map((host) => ({ host, port }));
     }),
   );
@@ -74,7 +74,7 @@ async function dialFirst(
   throw failure;
 }
 
-async function mxHosts(domain: string, ownName: string): Promise<string[]> {
+async function resolveMxHosts(domain: string, ownName: string): Promise<string[]> {
   const records = await resolveMx(domain).catch(() => []);
   return records
     .sort((a, b) => a.priority - b.priority)

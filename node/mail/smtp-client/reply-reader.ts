@@ -79,7 +79,7 @@ export function createReplyReader(socket: Socket): ReplyReader {
       lines.push(line);
       if (/^\d{3}-/.test(line)) continue;
       // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
-      const reply = lines.filter((item) => item.startsWith(code)).join('\n');
+      const reply = lines.filter((candidate) => candidate.startsWith(code)).join('\n');
       lines = [];
       chars = rest.length;
       deliver(decodeReplyText(reply));

@@ -58,7 +58,7 @@ export async function transact(
     if (isReused && rejection?.outcome === 'refused' && rejection.stage !== 'rcpt')
       throw new SessionError('protocol', `rejected on a reused connection: ${rejection.text}`);
     isDataAccepted = rejection === null;
-    const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : createDotStuffer();
+    const encoder = transmission.isBinary ? createBdatEncoder(sizeBytes) : createDotStuffer();
     const result = rejection ?? toDataResult(await sendContent(session, content, encoder, limits));
     if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, forAllRecipients(result));
     else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
@@ -182,7 +182,7 @@ const WRONG_SIZE = 'the message size has changed';
  * Sends the whole message unchanged as one BDAT chunk (RFC 3030 §2). The size is announced first, so if the content
  * ends early, the connection is closed and nothing is delivered.
  */
-function bdatEncoder(sizeBytes: number): ContentEncoder {
+function createBdatEncoder(sizeBytes: number): ContentEncoder {
   const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
   let remaining = sizeBytes;
   return {

@@ -77,8 +77,8 @@ export function planTransmission(
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
   // RFC 6531 §3.4. For an internationalised address, the session adds the parameter itself.
   const utf8Header = envelope.smtpUtf8 && offer.smtpUtf8 && !international && content.eightBitHeader();
-  const mail = mailParameters(envelope, encoding, offer) + (utf8Header ? ' SMTPUTF8' : '');
-  const perRecipient = recipients.map((recipient) => (offer.dsn ? recipientParameters(recipient) : ''));
+  const mail = formatMailParameters(envelope, encoding, offer) + (utf8Header ? ' SMTPUTF8' : '');
+  const perRecipient = recipients.map((recipient) => (offer.dsn ? formatRecipientParameters(recipient) : ''));
   const asciiHeader = envelope.smtpUtf8 && !offer.smtpUtf8 && content.eightBitHeader();
   return {
     sender,
@@ -148,7 +148,7 @@ function toWireAddress(address: string, offer: NextHopOffer): string | null {
   return NOT_ASCII.test(local) || domain === '' ? null : `${local}@${domain}`;
 }
 
-function mailParameters(envelope: Envelope, encoding: ContentEncoding, offer: NextHopOffer): string {
+function formatMailParameters(envelope: Envelope, encoding: ContentEncoding, offer: NextHopOffer): string {
   let parameters = '';
   // RFC 6152 §2. A sender may have used 8-bit content without declaring it.
   if (encoding.isEightBit) parameters += ' BODY=8BITMIME';
@@ -157,25 +157,25 @@ function mailParameters(envelope: Envelope, encoding: ContentEncoding, offer: Ne
   if (offer.dsn) {
     // RFC 3461 §4.3, §4.4
     if (envelope.dsn.ret) parameters += ` RET=${envelope.dsn.ret}`;
-    if (envelope.dsn.envid) parameters += ` ENVID=${xtext(envelope.dsn.envid)}`;
+    if (envelope.dsn.envid) parameters += ` ENVID=${encodeXtext(envelope.dsn.envid)}`;
   }
   return parameters;
 }
 
 /** RFC 3461 §4.1, §4.2 */
-function recipientParameters(recipient: EnvelopeRecipient): string {
+function formatRecipientParameters(recipient: EnvelopeRecipient): string {
   let parameters = '';
   if (recipient.notify && recipient.notify.length > 0) parameters += ` NOTIFY=${recipient.notify.join(',')}`;
   const at = recipient.orcpt?.indexOf(';') ?? -1;
   if (recipient.orcpt && at > 0 && !NOT_ASCII.test(recipient.orcpt)) {
     const type = recipient.orcpt.slice(0, at).replace(/[^A-Za-z0-9-]/g, '');
-    parameters += ` ORCPT=${type};${xtext(recipient.orcpt.slice(at + 1))}`;
+    parameters += ` ORCPT=${type};${encodeXtext(recipient.orcpt.slice(at + 1))}`;
   }
   return parameters;
 }
 
 /** RFC 3461 §4. This also keeps CR and LF out of the command line. */
-function xtext(text: string): string {
+function encodeXtext(text: string): string {
   let out = '';
   for (const octet of Buffer.from(text)) {
     const plain = octet >= 0x21 && octet <= 0x7e && octet !== 0x2b && octet !== 0x3d;

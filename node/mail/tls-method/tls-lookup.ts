@@ -81,6 +81,6 @@ function toLookupResult({ hosts, mx, policyError }: DomainTls): TlsLookupResult 
   const error = [mx, ...hosts.map(({ requirement }) => requirement)].find(
     (candidate) => candidate instanceof Error,
   );
-  const reasonText = error?.message ?? policyError;
-  return reasonText === undefined ? NO_POLICY : failedLookup(reasonText);
+  const errorText = error?.message ?? policyError;
+  return errorText === undefined ? NO_POLICY : failedLookup(errorText);
 }

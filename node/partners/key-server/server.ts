@@ -32,7 +32,7 @@ const REQUEST_TIMEOUT_MS = 15_000; // Requests are small, so no legitimate clien
 const PARAMETER_CHARS_MAX = 253; // The length of a domain name.
 
 /** Creates a listener with the common limits, headers and error responses. `isTls`: clients use TLS, to us or to a proxy. */
-function httpApp(
+function createHttpApp(
   { settings, drill, log }: ServerDeps,
   isTls: boolean,
   certificate: ServerCertificate | null,
@@ -85,11 +85,11 @@ export async function startServer(
   const authorities = createCaCache(deps.keys);
   const publications: Publications = async (path) => findPublication(await authorities(), path);
 
-  const app = httpApp(deps, certificate !== null || behindTls, certificate);
+  const app = createHttpApp(deps, certificate !== null || behindTls, certificate);
   serveWkd(app, deps);
   serveDomainKey(app, deps);
   servePage(app, deps, authorities);
-  const plain = httpPort === undefined ? null : httpApp(deps, false, null);
+  const plain = httpPort === undefined ? null : createHttpApp(deps, false, null);
   if (plain) serveChallenges(plain, deps.findChallenge);
   for (const listener of plain === null ? [app] : [app, plain]) {
     serveHkp(listener, deps);

@@ -9,10 +9,10 @@ import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { directorySearch } from './ldap/search.ts';
+import { createDirectorySearch } from './ldap/search.ts';
 import { startLdap } from './ldap/start-ldap.ts';
-import { publicKeysClient } from './lookup/client.ts';
-import { rateLimitedLookup } from './lookup/rate-limit.ts';
+import { createPublicKeysClient } from './lookup/client.ts';
+import { createRateLimitedLookup } from './lookup/rate-limit.ts';
 import { startServer } from './server.ts';
 
 const createTlsContext = (certificate: ServerCertificate): SecureContext =>
@@ -23,9 +23,9 @@ export const start: StartProcess = async (context) => {
   if (!settings.publish) throw new Error('the settings have no `publish` section');
   const { address, ldapPort, ldapsPort, proxyProtocol } = settings.publish;
   const certificate = await loadListenerCertificate(context, 'publish');
-  const keys = publicKeysClient(layout);
-  const lookUp = rateLimitedLookup((error) => log.warn({ error: error.message }, 'key lookup failed'));
-  const lookUpChallenge = rateLimitedLookup((error) =>
+  const keys = createPublicKeysClient(layout);
+  const lookUp = createRateLimitedLookup((error) => log.warn({ error: error.message }, 'key lookup failed'));
+  const lookUpChallenge = createRateLimitedLookup((error) =>
     log.warn({ error: error.message }, 'ACME challenge lookup failed'),
   );
   const ocsp = createIpcClient<OcspPort>(layout.ocspSocket);
@@ -38,12 +38,14 @@ export const start: StartProcess = async (context) => {
       log,
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
       handleOcsp: (request) => ocsp.call('answer', { request }),
-      lookUpStatus: rateLimitedLookup((error) => log.warn({ error: error.message }, 'OCSP request failed')),
+      lookUpStatus: createRateLimitedLookup((error) =>
+        log.warn({ error: error.message }, 'OCSP request failed'),
+      ),
     },
     certificate.initial,
   );
   let secureContext = certificate.initial && createTlsContext(certificate.initial);
-  const search = directorySearch({ keys, lookUp }, secureContext !== null);
+  const search = createDirectorySearch({ keys, lookUp }, secureContext !== null);
   const ports = { address, port: ldapPort, tlsPort: ldapsPort, proxyProtocol };
   const directory = await startLdap(
     ports,

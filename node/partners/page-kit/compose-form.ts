@@ -13,7 +13,7 @@ export interface ComposeLimits {
   readonly messageBytesMax: number;
 }
 
-/** `otherLetter`: the form belongs to a different message from this session's. */
+/** `otherLetter`: the form belongs to a different message than the session. */
 export type UploadProblem = FormProblem | 'otherLetter';
 export type FormProblem =
   | 'empty'

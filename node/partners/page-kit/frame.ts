@@ -47,7 +47,7 @@ ${faviconLink(branding)}
 ${(extras?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
 </head>
 <body>
-<header class="band"><div class="inner">${brand(branding)}</div></header>
+<header class="band"><div class="inner">${renderBrand(branding)}</div></header>
 ${extras?.nav ?? null}
 <main class="inner">
 <h1>${title}</h1>
@@ -64,7 +64,7 @@ ${(extras?.scripts ?? []).map((name) => html`<script type="module" src="${root}$
 `.text;
 }
 
-function brand({ logo, organisation }: Branding): Html {
+function renderBrand({ logo, organisation }: Branding): Html {
   if (logo === null) return html`<span class="brand">${organisation}</span>`;
   return html`<img class="logo" src="data:${logo.type};base64,${logo.base64}" alt="${organisation}">`;
 }

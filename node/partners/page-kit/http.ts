@@ -74,7 +74,7 @@ export const getCookie = (request: FastifyRequest, name: string): string | null 
   parseCookies(request).find(([key]) => key === name)?.[1] ?? null;
 
 /** Sets cookies that scripts cannot read and that other sites' requests do not carry. */
-export function cookieWriter(isTls: boolean) {
+export function createCookieWriter(isTls: boolean) {
   const attributes = `Path=/; SameSite=Strict${isTls ? '; Secure' : ''}; HttpOnly`;
   const set = (reply: FastifyReply, name: string, value: string, maxAge = ''): void =>
     void reply.header('set-cookie', `${name}=${value}; ${attributes}${maxAge}`);

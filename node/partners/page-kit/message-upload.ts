@@ -17,7 +17,7 @@ import { type HeaderFields, MessageBuilder } from './message-builder.ts';
 
 const HEADER_BYTES_MAX = 64 * 1024; // The sealed file's header holds only a few addresses and facts.
 
-export function spoolFile(
+export function createUploadFile(
   spool: SpoolWriter,
   name: string,
   header: (sizeBytes: number, files: number) => SealedHeader,

@@ -8,17 +8,17 @@ import { z } from 'zod';
 import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 
 /** Builds the portal URLs that appear in PDFs and notices. */
-const join = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
+const joinUrl = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
 
 /** The target of the reply button. */
-export const replyUrl = (portalUrl: string, token: string): string => join(portalUrl, `answer/${token}`);
+export const replyUrl = (portalUrl: string, token: string): string => joinUrl(portalUrl, `answer/${token}`);
 
 /** The page for a forgotten password, given the target of the reply button. */
 export const forgotUrl = (url: string): string => url.replace(/answer(?=\/[^/]+$)/, 'forgot');
 
 /** Where an invited recipient chooses a password. */
 export const registrationUrl = (portalUrl: string, token: string): string =>
-  join(portalUrl, `register/${token}`);
+  joinUrl(portalUrl, `register/${token}`);
 
 /** Fields may only be added. */
 export const linkDetailsSchema = z.object({

@@ -8,7 +8,7 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
-import { cookieWriter, getCookie, parseCookies } from '../page-kit/http.ts';
+import { createCookieWriter, getCookie, parseCookies } from '../page-kit/http.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
 /** Proxies accept a Cookie field of 8 KB (nginx: large_client_header_buffers). The oldest sessions are evicted first. */
@@ -29,7 +29,7 @@ export interface Cookies {
 }
 
 export function createCookies(isTls: boolean): Cookies {
-  const { hostPrefix, setForSession, setForYear, remove } = cookieWriter(isTls);
+  const { hostPrefix, setForSession, setForYear, remove } = createCookieWriter(isTls);
   const prefix = `${hostPrefix}sealgate-portal-`;
   const sessionCookies = (request: FastifyRequest): [string, string][] =>
     parseCookies(request).filter(

@@ -5,7 +5,7 @@ import { replySubject } from '#domain/mail/headers/reply-subject.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
+import { createUploadFile } from '#node/partners/page-kit/message-upload.ts';
 import type { PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
 import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
@@ -85,7 +85,9 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     const upload = newSpoolId('portal', 1, Date.now());
     let isToAll = false;
     const uploaded = await receiveUpload(request.raw, request.headers, {
-      file: spoolFile(portal.spool, upload, (sizeBytes) => uploadHeader(upload, view, request, sizeBytes)),
+      file: createUploadFile(portal.spool, upload, (sizeBytes) =>
+        uploadHeader(upload, view, request, sizeBytes),
+      ),
       limits: toComposeLimits(settings),
       formToken: view.formToken,
       buildHeader: (fields) => {

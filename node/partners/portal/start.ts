@@ -10,7 +10,7 @@ import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { waitForSpoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { backendClient } from './backend/client.ts';
+import { createBackendClient } from './backend/client.ts';
 import { startPortalServer } from './server.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -20,7 +20,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     }
   }
-  const backend = backendClient(layout.portalSocket);
+  const backend = createBackendClient(layout.portalSocket);
   const spool = await SpoolWriter.open({
     incoming: layout.portalIncoming,
     ready: layout.portalReady,

@@ -25,7 +25,7 @@ export const resolvePartnerLanguage = (
   messageLanguage?: Language,
 ): Language => language ?? messageLanguage ?? users.findDomain(sender)?.settings.language ?? 'en';
 
-export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
+export function toMailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
   const { status, name, publicKey, version } = account;
   const { password: passwordVersion, untold: unpublishedVersion, lock: encryptedPrivateKey } = account;
   const { secondRemoved: twoFactorRemovedVersion } = account;
@@ -95,7 +95,7 @@ export async function queueForMailbox(
       webmail: { server, delivery, headerBytes: headerBytes.length },
     };
     if (!followedBy) return header;
-    const then = [followedBy];
+    const then = [followedBy]; // The follow-up messages.
     return { ...header, then };
   };
   const entries = servers.map((server) => ({ header: buildHeader(server), pieces: [headerBytes] }));
@@ -103,7 +103,7 @@ export async function queueForMailbox(
 }
 
 /** A public key whose private key has been discarded. */
-export function unusableKey(): string {
+export function generateUnusableKey(): string {
   const { privateKey, publicKey } = newBoxKey();
   privateKey.fill(0);
   return toBase64Url(publicKey);
@@ -127,6 +127,6 @@ export async function closePdfMailbox(
   if (servers.length === 0) return;
   const mailbox = await keys.pdfMailboxName({ stream: pdfPairStream(sender, recipient), version: password });
   const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
-  const record = { v: 1, mailbox, publicKey: unusableKey(), language: 'en', ...closed } as const;
+  const record = { v: 1, mailbox, publicKey: generateUnusableKey(), language: 'en', ...closed } as const;
   await queueMailboxRecord(ports, { address: ERASED_ADDRESS }, record, { servers, node, nowMs: nowMs() });
 }

@@ -138,7 +138,7 @@ export function removeTwoFactor(
 }
 
 /** Oldest first; empty if the account never existed. */
-export async function accountHistory(
+export async function loadAccountHistory(
   ports: Pick<ManageAccountPorts, 'ledger' | 'models'>,
   address: string,
 ): Promise<WebmailAccountEventRow[]> {

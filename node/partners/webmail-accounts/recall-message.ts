@@ -22,7 +22,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import type { OnlineCopy } from '#node/storage/trace/sent-messages.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { mailboxRecord, queueForMailbox, resolvePartnerLanguage } from './mailbox-record.ts';
+import { queueForMailbox, resolvePartnerLanguage, toMailboxRecord } from './mailbox-record.ts';
 
 export interface RecallPorts extends SystemQueuePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -104,7 +104,7 @@ async function changeCopy(
   if (change.action === 'recall' && accounts.some(({ name }) => name === target)) {
     // Webmail servers of every version understand this form. Any account may hold the message, or be about to receive it.
     for (const account of accounts) {
-      const record = mailboxRecord(account, resolvePartnerLanguage(models, account, requester.sender));
+      const record = toMailboxRecord(account, resolvePartnerLanguage(models, account, requester.sender));
       const recall = (server: string) =>
         ({ v: 1, record, item: null, recall: { name: item, server } }) as const;
       await queueForMailbox(ports, account, recall, options);

@@ -43,7 +43,7 @@ interface Offer extends RecallScope {
   readonly webmailUrl: string | null;
 }
 
-export async function recallOffer(
+export async function createRecallOffer(
   keys: Pick<KeysPort, 'mac' | 'sealToken'>,
   { spoolId, copies, to, subject, gateway, webmailUrl }: Offer,
 ): Promise<{ readonly reference: string; readonly links: RecallLinks | null }> {

@@ -28,7 +28,11 @@ const mailboxName = ({ record }: MailboxRow): string => record.mailbox;
  * One password may open several mailboxes. The one with the linked message comes first, then the one with the newest
  * unread message, then the one with the newest message.
  */
-export async function signInOrder(store: Store, digest: string, linked: string): Promise<(string | null)[]> {
+export async function orderMailboxesForSignIn(
+  store: Store,
+  digest: string,
+  linked: string,
+): Promise<(string | null)[]> {
   const names = (await store.findMailboxes(digest)).filter(isOpen).map(mailboxName);
   const padding = Array<null>(Math.max(0, store.openPerAddressMax - names.length)).fill(null);
   if (names.length < 2) return [...names, ...padding];

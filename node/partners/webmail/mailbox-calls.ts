@@ -11,10 +11,10 @@ import type { Session, SessionDeps } from './session-state.ts';
 import { isAccessibleWith, isUnread, removalReason } from './store/mailbox-rows.ts';
 import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
 
-/** A timestamp after `formerMs`, so the latest change wins even if another server's clock was ahead. */
-const timestampAfter = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
+/** A timestamp after `previousMs`, so the latest change wins even if another server's clock was ahead. */
+const timestampAfter = (previousMs = 0): number => Math.max(Date.now(), previousMs + 1);
 
-export function mailboxCalls(
+export function createMailboxCalls(
   { store, failedSignIns, writeNote, receiver, isGatewayConnected, relay }: SessionDeps,
   session: Session,
   sessions: ReadonlyMap<string, Session>,

@@ -2,7 +2,8 @@
  * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
  * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
  * owner closed the mailbox are deleted too, because nobody can read them. A note is an event reported to the gateways
- * (protocol/notes.ts).
+ * (protocol/notes.ts). A row's `waitingToldAtMs` and `endingToldAtMs` record when its announcement and its expiry
+ * warning were requested.
  *
  * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept
  * in memory; all rows are read once a day to find the next ones. A note is written before its row is updated, so after a crash it is
@@ -131,7 +132,7 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
     const waiting = unread.filter((row) => announceTime(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
       notify({ note: 'waiting', ...noteFields(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivalTime)) });
-      await updateRows(waiting, { waitingToldAtMs: nowMs }); // legacy name
+      await updateRows(waiting, { waitingToldAtMs: nowMs });
     }
 
     const [first] = unread
@@ -140,9 +141,9 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
     if (first) {
       notify({ note: 'ending', ...noteFields(first), endsAtMs: expiryTime(first) });
       const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
+        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS,
       );
-      await updateRows(warned, { endingToldAtMs: nowMs }); // legacy name
+      await updateRows(warned, { endingToldAtMs: nowMs });
     }
   }
 
@@ -195,10 +196,10 @@ export function startMessageTimers(
 const expiryTime = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 
 const announceTime = (row: ItemRow): number =>
-  row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER; // legacy name
+  row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER;
 
 const warningTime = (row: ItemRow): number =>
-  row.endingToldAtMs === undefined // legacy name
+  row.endingToldAtMs === undefined
     ? expiryTime(row) - Math.min(EXPIRY_WARNING_MS, (expiryTime(row) - row.atMs) / 3)
     : NEVER;
 

@@ -20,14 +20,14 @@ export function separateServerSettings({ webmail, tryOut }: Settings): WebmailSe
 }
 
 /** A built-in server takes the gateways' connections where `peer` does: on loopback, unless a cluster is configured. */
-export async function serverSettings(context: ProcessContext): Promise<WebmailSettings | undefined> {
+export async function resolveServerSettings(context: ProcessContext): Promise<WebmailSettings | undefined> {
   const { settings } = context;
   const webmail = separateServerSettings(settings);
   const linkAddress = settings.cluster.peer.address;
   if (webmail && settings.hasDemoWebmail && isSupervised())
     return {
       ...webmail,
-      ...(await demoPorts(context, webmail)),
+      ...(await chooseDemoPorts(context, webmail)),
       builtIn: true,
       address: DEMO_ADDRESS,
       linkAddress,
@@ -39,23 +39,23 @@ export async function serverSettings(context: ProcessContext): Promise<WebmailSe
  * Keeps the ports of the previous run, so that links in messages stay valid. A demo with its own port for the admin UI
  * leaves the default ports to others.
  */
-async function demoPorts({ settings, layout }: ProcessContext, defaults: WebmailSettings) {
+async function chooseDemoPorts({ settings, layout }: ProcessContext, defaults: WebmailSettings) {
   const hasDefaultPorts = settings.web.port === settingsSchema.parse({}).web.port;
   const preferred = readOffer(layout) ?? (hasDefaultPorts ? defaults : null);
   const [port, linkPort] = await Promise.all([
-    availablePort(DEMO_ADDRESS, preferred?.port ?? ANY_PORT),
-    availablePort(settings.cluster.peer.address, preferred?.linkPort ?? ANY_PORT),
+    findAvailablePort(DEMO_ADDRESS, preferred?.port ?? ANY_PORT),
+    findAvailablePort(settings.cluster.peer.address, preferred?.linkPort ?? ANY_PORT),
   ]);
   return { port, linkPort };
 }
 
-async function availablePort(host: string, preferred: number): Promise<number> {
+async function findAvailablePort(host: string, preferred: number): Promise<number> {
   const server = createServer();
   try {
     await once(server.listen({ host, port: preferred }), 'listening');
   } catch (error) {
     if (preferred === ANY_PORT) throw error;
-    return availablePort(host, ANY_PORT);
+    return findAvailablePort(host, ANY_PORT);
   }
   const { port } = server.address() as AddressInfo;
   await once(server.close(), 'close');

@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { findCodeMessage, findOtherMailboxWithItem, signInOrder } from './find-mailbox.ts';
+import { findCodeMessage, findOtherMailboxWithItem, orderMailboxesForSignIn } from './find-mailbox.ts';
 import type { FrontEndCalls, LinkTarget, SessionHandle } from './front-end/front-end-calls.ts';
-import { mailboxCalls } from './mailbox-calls.ts';
+import { createMailboxCalls } from './mailbox-calls.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
@@ -173,7 +173,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       afterRemoval: row?.record.secondRemoved ?? 0,
     };
     sessions.set(id, session);
-    const calls = mailboxCalls(deps, session, sessions, {
+    const calls = createMailboxCalls(deps, session, sessions, {
       mailbox,
       network,
       folder: written,
@@ -226,7 +226,9 @@ export function startSessions(deps: SessionDeps): Sessions {
       if (sessions.size >= sessionsMax || !(await waitForSlot())) return { kind: 'busy' };
       const isCode = secret !== 'password';
       const account = isCode ? codeCounter(mailbox) : mailbox;
-      const mailboxes = isCode ? [codeMessage?.mailbox ?? mailbox] : await signInOrder(store, account, item);
+      const mailboxes = isCode
+        ? [codeMessage?.mailbox ?? mailbox]
+        : await orderMailboxesForSignIn(store, account, item);
       const openMailboxes = mailboxes.filter((name) => name !== null);
       const hasMultiple = openMailboxes.length > 1;
       const waitMs = failedSignIns.attempt(

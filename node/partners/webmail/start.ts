@@ -25,10 +25,10 @@ import { startMessageTimers } from './message-timers.ts';
 import { createNoteWriter, expiredUnreadNote } from './note-writer.ts';
 import { createGatewayTime } from './protocol/gateway-time.ts';
 import { POLL_TIMEOUT_MS } from './protocol/poll.ts';
-import { basicSettings, type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
+import { pickBasicSettings, type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
 import { selectBranding } from './protocol/site-branding.ts';
 import { createAccessChanger } from './recall.ts';
-import { serverSettings } from './server-settings.ts';
+import { resolveServerSettings } from './server-settings.ts';
 import { startSessions } from './sessions.ts';
 import { discardDemoMailboxes } from './store/demo-mailboxes.ts';
 import { openFailedSignIns } from './store/failed-sign-ins.ts';
@@ -44,7 +44,7 @@ const COLLECT_POLL_MS = 100;
 const KEEP_DAYS = 90; // The default until the gateways send their settings.
 
 export const start: StartProcess = async (processContext) => {
-  const webmail = await serverSettings(processContext);
+  const webmail = await resolveServerSettings(processContext);
   const context = { ...processContext, settings: { ...processContext.settings, webmail } };
   const { settings, layout, log } = context;
   if (!webmail)
@@ -110,7 +110,7 @@ export const start: StartProcess = async (processContext) => {
     port: webmail.linkPort,
     onSettings(received) {
       writeDurable(sharedPath, JSON.stringify(received));
-      writeDurable(basicPath, JSON.stringify(basicSettings(received)));
+      writeDurable(basicPath, JSON.stringify(pickBasicSettings(received)));
       shared = received;
     },
   });

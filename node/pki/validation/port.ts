@@ -63,6 +63,7 @@ export interface EncryptionPath {
 
 /** A certificate cannot be validated while its CA's servers are unavailable. */
 export class LookupFailed extends Error {
+  /** `why` is the reason, as text. */
   readonly lookup: FailedLookup;
   constructor(failure: FailedLookup['failure'], why: string) {
     super(why);

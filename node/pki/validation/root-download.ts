@@ -1,4 +1,4 @@
-/** Whether the gateway contacts the public server that has the lists of roots. */
+/** Whether the gateway downloads the lists of public roots. It never does in demo mode (`tryOut`). */
 
 import { CCADB_URL } from '#domain/pki/certificates/public-roots.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -32,6 +32,7 @@ export const seenAuthoritySchema = z.object({
   der: z.string(),
   /** Signers, the latest first. */
   addresses: z.array(z.string()),
+  /** The number of messages signed under this CA. */
   mails: z.number().int().positive(),
   firstAtMs: z.number(),
   lastAtMs: z.number(),
@@ -51,7 +52,7 @@ export interface UntrustedCaTracker {
 }
 
 export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => number): UntrustedCaTracker {
-  const seen = new Map(readSeenAuthorities(layout).map((item) => [item.sha256, item]));
+  const seen = new Map(readSeenAuthorities(layout).map((entry) => [entry.sha256, entry]));
   const caBySigner = new Map<string, X509Certificate>();
   let writeTimer: NodeJS.Timeout | null = null;
 
@@ -84,13 +85,13 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
       writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
     },
     prune(isErased) {
-      for (const item of seen.values()) {
-        const addresses = item.addresses.filter((address) => !isErased(address, item.firstAtMs));
-        const isUnused = item.lastAtMs < nowMs() - UNUSED_TTL_MS;
-        if (!isUnused && addresses.length === item.addresses.length) continue;
+      for (const entry of seen.values()) {
+        const addresses = entry.addresses.filter((address) => !isErased(address, entry.firstAtMs));
+        const isUnused = entry.lastAtMs < nowMs() - UNUSED_TTL_MS;
+        if (!isUnused && addresses.length === entry.addresses.length) continue;
         // A CA that has no other signer may be the user's own.
-        if (isUnused || addresses.length === 0) seen.delete(item.sha256);
-        else seen.set(item.sha256, { ...item, addresses });
+        if (isUnused || addresses.length === 0) seen.delete(entry.sha256);
+        else seen.set(entry.sha256, { ...entry, addresses });
         writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
       }
     },
@@ -108,7 +109,7 @@ function recordUse(
   address: string | undefined,
   atMs: number,
 ): SeenAuthority {
-  const others = (previous?.addresses ?? []).filter((item) => item !== address);
+  const others = (previous?.addresses ?? []).filter((other) => other !== address);
   const latest = address === undefined ? [] : [address.slice(0, ADDRESS_CHARS_MAX)];
   return {
     sha256,

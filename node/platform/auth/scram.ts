@@ -32,8 +32,10 @@ async function deriveKeys(password: string, salt: Uint8Array, rounds: number) {
 export async function createVerifier(password: string, sibling: string | null): Promise<string> {
   const salt = sibling === null ? randomBytes(SALT_BYTES) : readVerifier(sibling).salt;
   const { storedKey, serverKey } = await deriveKeys(password, salt, ROUNDS);
-  const [salted, stored, server] = [salt, storedKey, serverKey].map((bytes) => bytes.toString('base64'));
-  return `SCRAM-SHA-256$${ROUNDS}:${salted}$${stored}:${server}`;
+  const [saltBase64, storedKeyBase64, serverKeyBase64] = [salt, storedKey, serverKey].map((bytes) =>
+    bytes.toString('base64'),
+  );
+  return `SCRAM-SHA-256$${ROUNDS}:${saltBase64}$${storedKeyBase64}:${serverKeyBase64}`;
 }
 
 /** Parses a verifier that was validated when it was stored. */

@@ -29,8 +29,8 @@ export function totpCode(secret: string, step: number): string {
   const counter = Buffer.alloc(8);
   counter.writeBigUInt64BE(BigInt(step));
   const digest = createHmac('sha1', key).update(counter).digest();
-  const number = digest.readUInt32BE((digest.at(-1) ?? 0) & 15) & 0x7fff_ffff;
-  return String(number % 10 ** DIGITS).padStart(DIGITS, '0');
+  const truncated = digest.readUInt32BE((digest.at(-1) ?? 0) & 15) & 0x7fff_ffff;
+  return String(truncated % 10 ** DIGITS).padStart(DIGITS, '0');
 }
 
 export const looksLikeTotp = (input: string): boolean => input.replace(/\s/g, '').length === DIGITS;

@@ -78,7 +78,7 @@ export function createClockWatch(
     return steps;
   }
 
-  /** What the other gateways' clocks say, relative to ours, unless ours is trusted. */
+  /** The offsets of the other gateways' clocks from ours, or none if ours is trusted. */
   function disputedOffsets(): number[] {
     const { atMs, offsetsMs } = comparison() ?? { atMs: nowMs(), offsetsMs: [] };
     const clocks = [0, ...offsetsMs].map((offsetMs) => ({ offsetMs }));

@@ -18,7 +18,7 @@ const stateSchema = z.object({ trustedMs: z.number(), jumpedToMs: z.number().nul
 export interface RetentionClock {
   /** Whether data may be deleted on the assumption that it is now `nowMs`. Call it regularly. */
   accepts(nowMs: number): boolean;
-  /** Null unless the last time was not accepted. */
+  /** When deletion resumes, or null if it is not paused. */
   pausedUntilMs(): number | null;
 }
 

@@ -25,15 +25,15 @@ export const ENTRY_NAMES: readonly string[] = [...DECLARED_ENTRIES.keys()];
 export const managingRole = (name: string): ManagingRole | null =>
   DECLARED_ENTRIES.get(name)?.editing?.role ?? null;
 
-function sharing(name: string): NonNullable<Editing['sharing']> {
+function getSharing(name: string): NonNullable<Editing['sharing']> {
   const editing = DECLARED_ENTRIES.get(name)?.editing;
   return editing ? (editing.sharing ?? 'common') : 'never';
 }
 
 /** Whether the event log may hold it. */
-export const isShareable = (name: string): boolean => sharing(name) !== 'never';
+export const isShareable = (name: string): boolean => getSharing(name) !== 'never';
 
 /** Whether it should normally be the same on all gateways. */
-export const isCommon = (name: string): boolean => sharing(name) === 'common';
+export const isCommon = (name: string): boolean => getSharing(name) === 'common';
 
 export const isHarmless = (name: string): boolean => DECLARED_ENTRIES.get(name)?.editing?.harmless === true;

@@ -2,7 +2,7 @@
  * Marks a setting in the schema of `sealgate.yaml` as one that operators may change (docs/development/adr/0040-declared-settings.md).
  *
  * Any other setting can be changed only on the host. That must include everything that names a file or program, which would
- * give the operator the gateway user's privileges, and `tryOut`, which would discard a production gateway's mail.
+ * give the operator the gateway user's privileges, and `tryOut` (demo mode), which would discard a production gateway's mail.
  */
 import type { z } from 'zod';
 
@@ -32,7 +32,7 @@ export interface Editing {
    * - `never`: only the file can set it
    */
   readonly sharing?: 'common' | 'individual' | 'never';
-  /** No value can make messages or passwords reach somebody new, so content protection does not guard it. */
+  /** No value can redirect messages or passwords, so changing it needs no approval under content protection. */
   readonly harmless?: true;
   readonly form?: SettingForm;
 }

@@ -15,7 +15,7 @@ type Report = (path: Path, problem: string) => void;
 
 const DOMAIN_SYNTAX_HINT =
   'write example.org, .example.org for its subdomains, an address, or "*" for all others';
-const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
+const INVALID_RANGE_MESSAGE = 'is not an IP address or a range such as 192.0.2.0/24';
 
 /** `rawValueAt` returns the file's raw value at a path. */
 export function withoutIgnored(
@@ -30,7 +30,7 @@ export function withoutIgnored(
       if (isValid(text)) return true;
       const items = rawValueAt(path);
       const index = Array.isArray(items) ? items.findIndex((item) => String(item).includes(text)) : -1;
-      report(index < 0 ? path : [...path, index], `'${text}' ${RANGE}`);
+      report(index < 0 ? path : [...path, index], `'${text}' ${INVALID_RANGE_MESSAGE}`);
       return false;
     });
   return {

@@ -34,8 +34,8 @@ function withDemoRoute(settings: Settings): Settings {
   return { ...settings, send: { ...settings.send, routes: [{ domain: '*', ...mailbox }, ...named] } };
 }
 
-/** Removes a section that is turned off, which also turns off demo mode's server. */
-function withWebmailSwitch(settings: Settings): Settings {
+/** Removes a disabled `webmail` section. Without any section, demo mode (`tryOut`) runs its own server. */
+function resolveWebmailSection(settings: Settings): Settings {
   const { webmail, ...others } = settings;
   if (webmail === undefined) return settings.tryOut ? { ...settings, hasDemoWebmail: true } : settings;
   return webmail.builtIn === false ? others : settings;
@@ -103,7 +103,7 @@ function parseSettings(
       place: `${name}:${line}`,
       problem: `${key}: ${message}`,
     }));
-    return { ...withWebmailSwitch(settings), ignored, warnings };
+    return { ...resolveWebmailSection(settings), ignored, warnings };
   }
   const messages = parsed.error.issues.map((issue) => {
     const unknown = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
@@ -158,12 +158,13 @@ export function readSettingsText(path: string, name: string): ReturnType<typeof 
 
 type Path = readonly (string | number)[];
 
-const paths = (names: string): Path[] => names.split(/\s+/).map((name) => name.split('.'));
+const parsePaths = (names: string): Path[] => names.split(/\s+/).map((name) => name.split('.'));
 
-const LISTENERS = paths(`receive.submission.address web.address web.crl.address portal.address publish.address
+const LISTENERS =
+  parsePaths(`receive.submission.address web.address web.crl.address portal.address publish.address
   validate.ocsp.address webmail.address`);
 const HOST_ADDRESSES =
-  paths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
+  parsePaths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
   cluster.peer.advertise cluster.etcd.address cluster.etcd.advertiseHost`);
 
 /**

@@ -22,7 +22,7 @@ type Credentials = NonNullable<Settings['send']['credentials']>[number];
 export const isOffInDemoMode = (name: string): boolean =>
   ['receive.listeners', 'receive.submission', 'service.addresses', 'webmail'].includes(name);
 
-function gatewayPlace(fileValues: unknown): GatewayLocation {
+function readGatewayLocation(fileValues: unknown): GatewayLocation {
   const node = settingsSchema.shape.node.safeParse(valueAt(fileValues, ['node'])).data ?? '';
   return { node, site: String(valueAt(fileValues, ['cluster', 'site']) ?? '') };
 }
@@ -30,7 +30,7 @@ function gatewayPlace(fileValues: unknown): GatewayLocation {
 /** The shared values that apply to the gateway with this file, whether or not the file overrides them. */
 export function applicableValues(fileValues: unknown, values: readonly SharedValue[]): SharedValue[] {
   const isDemo = valueAt(fileValues, ['tryOut']) === true;
-  return resolveSharedValues(values, gatewayPlace(fileValues)).filter(
+  return resolveSharedValues(values, readGatewayLocation(fileValues)).filter(
     ({ name }) => !(isDemo && isOffInDemoMode(name)),
   );
 }

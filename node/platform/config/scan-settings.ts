@@ -31,7 +31,7 @@ const scannerFields = z.strictObject({
   virusSymbols: z.array(z.string().min(1).max(200)).min(1).max(100).optional(),
   /** A larger message is not sent to this scanner. */
   sizeBytesMax: positive.optional(),
-  /** How long the scanner may be silent. */
+  /** The idle timeout. */
   timeoutMs: positive.max(600_000).default(30_000),
 });
 
@@ -61,7 +61,7 @@ export const scannerName = ({ type, server, socket }: Scanner): string =>
 export const scannerSizeLimit = ({ type, sizeBytesMax }: Scanner): number =>
   sizeBytesMax ?? TYPES[type].sizeBytesMax;
 
-/** How much it reads of a file in an archive. An ICAP server's limit is on the request, not on the engine behind it. */
+/** The size limit for a file in an archive. An ICAP server's limit is on the request, not on the engine behind it. */
 export const memberSizeLimit = (scanner: Scanner): number =>
   Math.max(scannerSizeLimit(scanner), scanner.type === 'icap' ? TYPES.clamd.sizeBytesMax : 0);
 

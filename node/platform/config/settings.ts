@@ -30,9 +30,9 @@ import {
 
 export const EXAMPLE_HOSTNAME = 'gateway.example.org';
 
-const RANGE = 'an IP address or a range such as 192.0.2.0/24';
+const RANGE_EXPECTED = 'an IP address or a range such as 192.0.2.0/24';
 /** CIDR ranges. A string with several is split into a list. */
-const ranges = z.preprocess(splitRangeList, z.array(z.string().refine(isRange, RANGE)));
+const ranges = z.preprocess(splitRangeList, z.array(z.string().refine(isRange, RANGE_EXPECTED)));
 /** Also accepts invalid entries, which `ignored-entries.ts` removes and reports. */
 const lenientRanges = z.preprocess(splitRangeList, z.array(z.string()));
 
@@ -43,7 +43,7 @@ const proxyProtocol = z
     z.array(
       z
         .string()
-        .refine(isRange, RANGE)
+        .refine(isRange, RANGE_EXPECTED)
         .refine((range) => !/\/0+$/.test(range), 'only the addresses of your load balancers'),
     ),
   )
@@ -102,7 +102,7 @@ export const settingsSchema = z.strictObject({
     .default('gateway-1'),
   /** The fully qualified name used in EHLO and in Received fields. */
   hostname: editable(z.string().default(EXAMPLE_HOSTNAME), { role: 'network', sharing: 'never' }),
-  /** For the admin UI, reports and notices. See `timeZoneOf`. */
+  /** For the admin UI, reports and notices. See `resolveTimeZone`. */
   timeZone: editable(z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(), {
     role: 'system',
     harmless: true,
@@ -384,6 +384,7 @@ export const settingsSchema = z.strictObject({
     .prefault({}),
   hsm: hsmSettings.optional(),
   logs: logSettings.refine(bothOrNone, BOTH_OR_NONE).prefault({}),
+  /** When alerts are raised, ended and repeated. */
   alarms: alertSettings.prefault({}),
   /** Files that add ciphers and profiles. `sha256` pins the contents that the administrator has reviewed. */
   extensions: z

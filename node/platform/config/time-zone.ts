@@ -1,4 +1,4 @@
-/** The time zone in which the gateway shows times to people. Logs, the API and the CLI use UTC. */
+/** The time zone in which the gateway displays times. Logs, the API and the CLI use UTC. */
 import { isTimeZone } from '#domain/policy/conditions/local-time.ts';
 
 let machineZone: string | undefined;

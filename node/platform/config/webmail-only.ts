@@ -13,7 +13,11 @@ export const webmailOnlyMarker = ({ root }: Layout): string => join(root, 'webma
 export const isWebmailOnly = (layout: Layout): boolean => existsSync(webmailOnlyMarker(layout));
 
 /** Throws if these settings do not describe a webmail server that works without a local gateway. */
-export function standaloneWebmail({ file, webmail, tryOut }: Settings): NonNullable<Settings['webmail']> {
+export function requireStandaloneWebmail({
+  file,
+  webmail,
+  tryOut,
+}: Settings): NonNullable<Settings['webmail']> {
   const location = file ?? 'sealgate.yaml';
   if (!webmail)
     throw new SettingsError(

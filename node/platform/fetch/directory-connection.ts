@@ -25,10 +25,10 @@ export async function withDirectory<T>(
   const name = new URL(server).hostname.replace(/^\[|\]$/g, '');
   assertPublicLiteral(name, allowed);
   const lookup = guardedLookup(allowed);
-  const tls = () => tlsOptions(name, { exclusiveCas: trust, extraCas: [] });
+  const getTlsOptions = () => tlsOptions(name, { exclusiveCas: trust, extraCas: [] });
   let socket: Socket | undefined;
   let failure: Error | undefined;
-  const watch = <S extends Socket>(opened: S): S => {
+  const watchSocket = <S extends Socket>(opened: S): S => {
     socket = opened;
     if (silenceMs !== undefined) {
       opened.setTimeout(silenceMs, () => {
@@ -47,7 +47,7 @@ export async function withDirectory<T>(
   };
   const connectOnce = (open: () => Socket): Socket => {
     if (socket) throw new Error('the connection was lost');
-    return watch(open());
+    return watchSocket(open());
   };
   const client = new Client({
     url: server,
@@ -56,8 +56,10 @@ export async function withDirectory<T>(
     // Options instead of a port mean a StartTLS upgrade.
     createSecureConnection: ((port: number | ConnectionOptions) =>
       typeof port === 'number'
-        ? connectOnce(() => connectTls({ ...tls(), port, lookup }))
-        : watch(connectTls({ ...port, ...tls() }))) as (port: number | ConnectionOptions) => TLSSocket,
+        ? connectOnce(() => connectTls({ ...getTlsOptions(), port, lookup }))
+        : watchSocket(connectTls({ ...port, ...getTlsOptions() }))) as (
+      port: number | ConnectionOptions,
+    ) => TLSSocket,
   });
   continueAfterEmptyPages(client);
   let hasResponded = false;
@@ -68,7 +70,7 @@ export async function withDirectory<T>(
   signal.addEventListener('abort', abort);
   try {
     // Some of the servers that share these settings may use LDAPS.
-    if (startTls && server.startsWith('ldap:')) await client.startTLS(tls());
+    if (startTls && server.startsWith('ldap:')) await client.startTLS(getTlsOptions());
     if (user) await client.bind(user.dn, user.password);
     const result = await use(client);
     if (failure) throw failure;

@@ -251,12 +251,12 @@ export async function changeDirectory(
 }
 
 function toLdapChanges({ attribute, add, remove }: DirectoryChange['values'][number]): Change[] {
-  const change = (operation: 'add' | 'delete', values: readonly Uint8Array[]): Change[] => {
+  const toChanges = (operation: 'add' | 'delete', values: readonly Uint8Array[]): Change[] => {
     if (values.length === 0) return [];
     const bytes = values.map((value) => Buffer.from(value));
     return [new Change({ operation, modification: new Attribute({ type: attribute, values: bytes }) })];
   };
-  return [...change('delete', remove), ...change('add', add)];
+  return [...toChanges('delete', remove), ...toChanges('add', add)];
 }
 
 const PORTS = { 'ldap:': '389', 'ldaps:': '636' };

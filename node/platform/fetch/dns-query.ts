@@ -5,7 +5,7 @@
  * It uses TCP, because keys in DNS exceed a datagram and TCP resists spoofing. The AD bit is only as trustworthy as the
  * path to the resolver, which should be on this machine or the internal network.
  */
-import { Resolver as SystemResolver } from 'node:dns/promises';
+import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal } from 'node:stream';
@@ -13,7 +13,7 @@ import { AUTHENTIC_DATA, type Packet, RECURSION_DESIRED, streamDecode, streamEnc
 import type { DnsResult } from './port.ts';
 import { runWithTimeout } from './run-with-timeout.ts';
 
-export interface Resolver {
+export interface ResolverAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -23,7 +23,7 @@ const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
 /** Looks up TXT records through the system resolver, without DNSSEC validation. */
 export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: number }): Promise<DnsResult> {
-  const system = new SystemResolver({ timeout: Math.ceil(timeoutMs / 2), tries: 2 });
+  const system = new Resolver({ timeout: Math.ceil(timeoutMs / 2), tries: 2 });
   return runWithTimeout(timeoutMs, async () => {
     const found = await system.resolveTxt(name).catch((error: Error & { code?: string }) => {
       if (NO_RECORDS.has(error.code ?? '')) return [];
@@ -44,7 +44,7 @@ export function responseCode(packet: Packet): string {
 
 export function queryDns(
   { name, type, timeoutMs }: { name: string; type: number; timeoutMs: number },
-  resolver: Resolver,
+  resolver: ResolverAddress,
 ): Promise<DnsResult> {
   return runWithTimeout(timeoutMs, async (signal) => {
     const response = await exchange(name, type, resolver, signal);
@@ -63,7 +63,7 @@ export function queryDns(
 async function exchange(
   name: string,
   type: number,
-  resolver: Resolver,
+  resolver: ResolverAddress,
   signal: AbortSignal,
 ): Promise<Packet> {
   const id = 1 + Math.floor(Math.random() * 65_534);
@@ -76,9 +76,9 @@ async function exchange(
     const chunks: Buffer[] = [];
     for await (const chunk of socket as AsyncIterable<Buffer>) {
       chunks.push(chunk);
-      const all = Buffer.concat(chunks);
-      if (all.length < 2 || all.length < all.readUInt16BE(0) + 2) continue;
-      const response = streamDecode(all);
+      const received = Buffer.concat(chunks);
+      if (received.length < 2 || received.length < received.readUInt16BE(0) + 2) continue;
+      const response = streamDecode(received);
       if (response?.id === id) return response;
       throw new Error('the answer is not to this question');
     }

@@ -9,14 +9,14 @@ import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
-import type { Resolver as Server } from './dns-query.ts';
+import type { ResolverAddress } from './dns-query.ts';
 import type { RecordsQuery, RecordsResult } from './port.ts';
 import { runWithTimeout } from './run-with-timeout.ts';
 
 const CACHE_MS = 60_000; // Shorter than most TTLs, yet a burst of mail from one domain needs only one lookup.
 const FAILURE_CACHE_MS = 5_000;
 const CACHE_ENTRIES_MAX = 10_000;
-const TRY_MS = 2_000;
+const TRY_TIMEOUT_MS = 2_000;
 const TRIES = 3;
 /** This many timeouts in a row indicate that the resolver itself is down. */
 const CONSECUTIVE_TIMEOUTS_MAX = 8;
@@ -24,7 +24,7 @@ const FAIL_FAST_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
 export function createDnsRecordLookup(
-  server: Server | null,
+  server: ResolverAddress | null,
 ): (query: RecordsQuery) => Promise<RecordsResult> {
   const cache = boundedCache<{ readonly result: Promise<RecordsResult>; untilMs: number }>(CACHE_ENTRIES_MAX);
   let resolver: Promise<Resolver> | null = null;
@@ -68,8 +68,8 @@ export function createDnsRecordLookup(
   };
 }
 
-async function createResolver(server: Server | null): Promise<Resolver> {
-  const resolver = new Resolver({ timeout: TRY_MS, tries: TRIES });
+async function createResolver(server: ResolverAddress | null): Promise<Resolver> {
+  const resolver = new Resolver({ timeout: TRY_TIMEOUT_MS, tries: TRIES });
   if (!server) return resolver;
   const address = isIP(server.host) ? server.host : (await lookup(server.host)).address;
   resolver.setServers([`${bracketHost(address)}:${server.port}`]);

@@ -4,7 +4,7 @@ const WEB_PAGE = /^(?:<!--.*?-->\s*)?<(?:!doctype html|html)/is;
 const ERROR_TEXT =
   /^(?:err(?:or)?|fail(?:ed|ure)?|rejected|denied|invalid|unauthori[sz]ed|not ok)(?![a-z])(?!\W*0\b)|^[\w ]{1,60} failed with /i;
 const ERROR_FIELD = /^err(?:ors?)?(?:[_-]?(?:code|text|message|msg|description))?$/i;
-/** What an error field contains after a success, as JSON. */
+/** The JSON values of an error field that indicate success. */
 const NO_ERROR = /^(?:\[\]|\{\}|"?(?:0*|null|false|ok|none|success|no[ _]?errors?)"?)$/i;
 
 const SUCCESS_FLAG = /^(?:successful|succeeded|accepted)$/i;
@@ -15,12 +15,12 @@ export const bodyText = (bytes: Uint8Array): string => Buffer.from(bytes).toStri
 
 /** The names and values in a JSON text, down to `depth` levels. Empty for any other text. */
 export function jsonFields(text: string, depth: number): [string, unknown][] {
-  const fields = (value: unknown, levels: number): [string, unknown][] => {
+  const collectFields = (value: unknown, levels: number): [string, unknown][] => {
     if (levels === 0 || typeof value !== 'object' || value === null) return [];
-    return Object.entries(value).flatMap((field) => [field, ...fields(field[1], levels - 1)]);
+    return Object.entries(value).flatMap((field) => [field, ...collectFields(field[1], levels - 1)]);
   };
   try {
-    return fields(JSON.parse(text), depth);
+    return collectFields(JSON.parse(text), depth);
   } catch {
     return [];
   }

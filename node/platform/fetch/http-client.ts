@@ -183,8 +183,8 @@ function selectResolver(route: HttpRoute, { silenceMs, signal }: HttpRequest): N
     signal,
   } as const;
   // Like the proxy, the resolver is the administrator's choice.
-  const toResolver = { ...route, isAllowed: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
-  const post = (body: Buffer): Promise<IncomingMessage> => sendOnce({ ...query, body }, toResolver);
+  const resolverRoute = { ...route, isAllowed: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
+  const post = (body: Buffer): Promise<IncomingMessage> => sendOnce({ ...query, body }, resolverRoute);
   return { ...names, resolveExternally: (host) => resolveOverHttps(host, post) };
 }
 

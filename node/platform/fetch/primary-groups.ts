@@ -10,7 +10,7 @@ export const PRIMARY_GROUP_ATTRIBUTES = ['primaryGroupID', 'objectSid', 'gidNumb
 
 const GROUPS_PER_SEARCH = 40; // A longer filter would exceed the limit of `fetch`.
 const NO_SUCH_OBJECT = '32';
-const NUMBERS_MAX = 1000; // More suggests a private group per account, and one search for all groups is cheaper.
+const GIDS_MAX = 1000; // More suggests a private group per account, and one search for all groups is cheaper.
 
 /** Searches for groups in the same directory. */
 type Search = (filter: string, attributes: readonly string[]) => Promise<DirectoryResult>;
@@ -52,12 +52,12 @@ async function withWindowsGroups(
 async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search): Promise<DirectoryResult> {
   const unixGroupId = (entry: DirectoryEntry): string =>
     entry.attributes.primarygroupid ? '' : firstValue(entry, 'gidnumber');
-  const numbers = [...new Set(entries.map(unixGroupId))].filter((number) => /^\d+$/.test(number));
-  if (numbers.length === 0) return { kind: 'ok', entries };
-  const batch = numbers.length > NUMBERS_MAX ? ['*'] : numbers;
+  const gids = [...new Set(entries.map(unixGroupId))].filter((gid) => /^\d+$/.test(gid));
+  if (gids.length === 0) return { kind: 'ok', entries };
+  const batch = gids.length > GIDS_MAX ? ['*'] : gids;
   let found: readonly DirectoryEntry[] = [];
   for (let offset = 0; offset < batch.length; offset += GROUPS_PER_SEARCH) {
-    const filters = batch.slice(offset, offset + GROUPS_PER_SEARCH).map((number) => `(gidNumber=${number})`);
+    const filters = batch.slice(offset, offset + GROUPS_PER_SEARCH).map((gid) => `(gidNumber=${gid})`);
     const result = await search(`(&(objectClass=posixGroup)(|${filters.join('')}))`, ['gidNumber']);
     if (result.kind === 'failed' && result.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
     if (result.kind !== 'ok') return result;
@@ -87,7 +87,7 @@ const addGroups = ({ dn, attributes }: DirectoryEntry, names: readonly Uint8Arra
 
 /** The group's SID is the account's with the last number replaced. */
 function primaryGroupSid({ attributes }: DirectoryEntry): string | null {
-  const [number] = attributes.primarygroupid ?? [];
+  const [rid] = attributes.primarygroupid ?? [];
   const accountSid = parseSid(attributes.objectsid?.[0] ?? new Uint8Array());
-  return number && accountSid ? accountSid.replace(/\d+$/, () => Buffer.from(number).toString()) : null;
+  return rid && accountSid ? accountSid.replace(/\d+$/, () => Buffer.from(rid).toString()) : null;
 }

@@ -14,7 +14,7 @@ import { type AddressFilter, allowedRanges, BlockedAddressError } from './addres
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
 const INTERNAL_NAME =
   /^[^.]*$|\.(?:localhost|localdomain|local|internal|intranet|private|corp|home|lan|arpa)$/;
-const LOOKUP_MS = 2000; // Behind a firewall that drops DNS, the system resolver takes longer than a whole request may.
+const LOOKUP_TIMEOUT_MS = 2000; // Behind a firewall that drops DNS, the system resolver takes longer than a whole request may.
 
 export interface NameResolver {
   resolveAddresses(host: string): Promise<readonly string[]>;
@@ -69,5 +69,5 @@ export async function chooseProxy(
 /** The records, or the error code. */
 async function recordsOrErrorCode(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
   const result = records.catch((error: NodeJS.ErrnoException) => error.code ?? 'EFAIL');
-  return (await withTimeout(result, LOOKUP_MS)) ?? 'ETIMEOUT';
+  return (await withTimeout(result, LOOKUP_TIMEOUT_MS)) ?? 'ETIMEOUT';
 }

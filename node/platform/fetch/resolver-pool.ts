@@ -6,13 +6,13 @@
  */
 import { connect, type Socket } from 'node:net';
 import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
-import type { Resolver } from './dns-query.ts';
+import type { ResolverAddress } from './dns-query.ts';
 
 const CONNECTIONS_MAX = 4;
 const QUERIES_PER_CONNECTION = 30; // Unbound handles 32 concurrent queries per connection.
 const IDLE_MS = 5_000;
 const LENGTH_BYTES = 2;
-const IDS = 65_536;
+const ID_COUNT = 65_536;
 
 interface Query {
   readonly name: string;
@@ -34,7 +34,7 @@ interface Connection {
 /** Rejects on timeout. */
 export type QueryResolver = (query: Query, timeoutMs: number) => Promise<Packet>;
 
-export function createResolverPool(resolver: Resolver): QueryResolver {
+export function createResolverPool(resolver: ResolverAddress): QueryResolver {
   const connections = new Set<Connection>();
 
   function open(): Connection {
@@ -80,8 +80,8 @@ export function createResolverPool(resolver: Resolver): QueryResolver {
   function send({ name, type, flags }: Query, timeoutMs: number): Promise<Packet> {
     return new Promise((resolve, reject) => {
       const { socket, waiting } = pickConnection();
-      let id = Math.floor(Math.random() * IDS);
-      while (waiting.has(id)) id = (id + 1) % IDS;
+      let id = Math.floor(Math.random() * ID_COUNT);
+      while (waiting.has(id)) id = (id + 1) % ID_COUNT;
       const timer = setTimeout(() => {
         waiting.delete(id);
         reject(new QueryTimeout(`no answer within ${timeoutMs} ms`));
@@ -89,8 +89,8 @@ export function createResolverPool(resolver: Resolver): QueryResolver {
       waiting.set(id, {
         resolve(packet) {
           clearTimeout(timer);
-          const [request] = packet.questions ?? [];
-          if (request?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
+          const [question] = packet.questions ?? [];
+          if (question?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
           else reject(new Error('its answer is not to this question'));
         },
         reject(error) {

@@ -36,14 +36,14 @@ export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
 }
 
 /** The default delay after a failed request. */
-const DEFAULT_MS = 60_000;
-const MIN_MS = 1000;
-const MAX_MS = HOUR_MS; // A wrong header must not switch a server off for days.
+const DEFAULT_DELAY_MS = 60_000;
+const DELAY_MS_MIN = 1000;
+const DELAY_MS_MAX = HOUR_MS; // A wrong header must not switch a server off for days.
 
 /** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
 export function retryTime(nowMs: number, retryAtMs?: number): number {
-  if (retryAtMs === undefined) return nowMs + DEFAULT_MS;
-  return Math.min(Math.max(retryAtMs, nowMs + MIN_MS), nowMs + MAX_MS);
+  if (retryAtMs === undefined) return nowMs + DEFAULT_DELAY_MS;
+  return Math.min(Math.max(retryAtMs, nowMs + DELAY_MS_MIN), nowMs + DELAY_MS_MAX);
 }
 
 /**

@@ -9,7 +9,7 @@ import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
 import { parseHost } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type Resolver, responseCode } from './dns-query.ts';
+import { type ResolverAddress, responseCode } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
 import { createResolverPool } from './resolver-pool.ts';
 
@@ -31,7 +31,7 @@ export class DnsError extends Error {
 const DNS_PORT = 53;
 
 /** Parses `host` or `host:port`. */
-export function parseResolver(text: string): Resolver | null {
+export function parseResolver(text: string): ResolverAddress | null {
   const parsed = parseHost(text);
   return parsed && { host: parsed.host, port: parsed.port ?? DNS_PORT };
 }
@@ -52,7 +52,7 @@ export const insecureDns: SecureDns = async (name, type) => {
   return { records: records as unknown[], isSecure: false, owner: normaliseName(name) };
 };
 
-export function createSecureDns(resolver: Resolver): SecureDns {
+export function createSecureDns(resolver: ResolverAddress): SecureDns {
   const pool = createResolverPool(resolver);
   const query = (name: string, type: SecureType, flags: number): Promise<Packet> =>
     pool({ name, type, flags }, TIMEOUT_MS);
@@ -86,11 +86,14 @@ function extractAnswer(packet: Packet, name: string, type: SecureType): SecureAn
   }
   const records = answers
     .filter((record) => record.type === type && normaliseName(record.name) === owner)
-    .map(({ data }) => (type === 'MX' ? mailExchanger(data) : type === 'TXT' ? toTxtStrings(data) : data));
+    .map(({ data }) => {
+      if (type === 'MX') return toMxRecord(data);
+      return type === 'TXT' ? toTxtStrings(data) : data;
+    });
   return { records, isSecure: ((packet.flags ?? 0) & AUTHENTIC_DATA) !== 0, owner };
 }
 
-function mailExchanger(data: unknown): { exchange: string; priority: number } {
+function toMxRecord(data: unknown): { exchange: string; priority: number } {
   const { exchange, preference } = data as { exchange: string; preference?: number };
   return { exchange: exchange.replace(/\.$/, ''), priority: preference ?? 0 };
 }

@@ -1,6 +1,6 @@
 /**
  * How `/healthz` takes part in a failover drill. It fails while the drill has this gateway out of service, so that load
- * balancers move, and it lets the drill see which gateway answered without spelling out the name.
+ * balancers fail over, and it lets the drill see which gateway responded without revealing its name.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';

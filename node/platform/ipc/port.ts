@@ -44,7 +44,7 @@ export type Handlers<Port> = {
   ) => Result<Port[Name]> | Promise<Result<Port[Name]>>;
 };
 
-/** Names every method of a port at run time. A table with an entry for each method, such as its schema, also does. */
+/** Names every method of a port at run time. Any table with one entry per method, such as its schema, qualifies. */
 export type Methods<Port> = Readonly<Record<keyof Port, unknown>>;
 
 /**

@@ -5,16 +5,16 @@ import { isMainThread } from 'node:worker_threads';
 
 /** Call after a large one-off task. After replaying 100,000 events it frees 100 MB. */
 export function collectGarbage(): void {
-  collector()?.();
+  getCollector()?.();
 }
 
 /** Takes twice as long, but also compacts the old generation, shrinks the young one and returns free pages to the system. */
 export function shrinkHeap(): void {
-  collector()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  getCollector()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
 }
 
 /** V8 flags are process-wide, so a worker thread does not change them and needs `--expose-gc` from the start. */
-function collector(): NodeJS.GCFunction | undefined {
+function getCollector(): NodeJS.GCFunction | undefined {
   if (globalThis.gc || !isMainThread) return globalThis.gc;
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as NodeJS.GCFunction;

@@ -13,7 +13,7 @@ export const AFTER_START_MS = [2000, 2000];
 const POLL_MS = 30_000; // A shorter lull does not count as idle.
 const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
 const IDLE_CPU_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
-/** Less is not worth the pause, which grows with the heap. */
+/** Smaller growth is not worth the pause, which gets longer with the heap. */
 const GROWTH_BYTES_MIN = 2_000_000;
 const GROWTH_SHARE_MIN = 0.1;
 

@@ -25,13 +25,15 @@ const MANAGERS =
 export function isUnit(): boolean {
   if (isatty(0)) return false;
   const isLaunched = process.env.SEALGATE_LAUNCHER === String(process.ppid); // deploy/sealgate.mjs
-  const started = isLaunched ? process.ppid : process.pid;
-  const parent = isLaunched ? Number(/^PPid:\s*(\d+)/m.exec(procFile(started, 'status'))?.[1]) : process.ppid;
+  const startedPid = isLaunched ? process.ppid : process.pid;
+  const parent = isLaunched
+    ? Number(/^PPid:\s*(\d+)/m.exec(readProcFile(startedPid, 'status'))?.[1])
+    : process.ppid;
   return (
     // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
-    [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(started) ||
+    [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(startedPid) ||
     parent === 1 ||
-    MANAGERS.includes(procFile(parent, 'comm').trim()) ||
+    MANAGERS.includes(readProcFile(parent, 'comm').trim()) ||
     writesToJournal()
   );
 }
@@ -45,7 +47,7 @@ function writesToJournal(): boolean {
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
 }
 
-function procFile(pid: number, name: string): string {
+function readProcFile(pid: number, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch {

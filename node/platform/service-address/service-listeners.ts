@@ -12,19 +12,22 @@ export interface ServiceListener {
 
 export function serviceListeners(settings: Settings): ServiceListener[] {
   const { receive, web, portal, webmail, publish, validate } = settings;
-  const rows = (setting: string, address: string | undefined, ...ports: (number | 'none' | undefined)[]) =>
-    ports.flatMap((port) => (address && typeof port === 'number' ? [{ setting, address, port }] : []));
+  const toListeners = (
+    setting: string,
+    address: string | undefined,
+    ...ports: (number | 'none' | undefined)[]
+  ) => ports.flatMap((port) => (address && typeof port === 'number' ? [{ setting, address, port }] : []));
   const { submission } = receive;
   return [
     ...receive.listeners.flatMap(({ name, address, port }) =>
-      rows(`receive.listeners (${name})`, address, port),
+      toListeners(`receive.listeners (${name})`, address, port),
     ),
-    ...rows('receive.submission', submission?.address, submission?.port, submission?.tlsPort),
-    ...rows('web', web.address, web.port),
-    ...rows('web.crl', web.crl?.address, web.crl?.port),
-    ...rows('portal', portal?.address, portal?.port),
-    ...(webmail?.builtIn ? rows('webmail', webmail.address, webmail.port) : []),
-    ...rows(
+    ...toListeners('receive.submission', submission?.address, submission?.port, submission?.tlsPort),
+    ...toListeners('web', web.address, web.port),
+    ...toListeners('web.crl', web.crl?.address, web.crl?.port),
+    ...toListeners('portal', portal?.address, portal?.port),
+    ...(webmail?.builtIn ? toListeners('webmail', webmail.address, webmail.port) : []),
+    ...toListeners(
       'publish',
       publish?.address,
       publish?.port,
@@ -32,7 +35,7 @@ export function serviceListeners(settings: Settings): ServiceListener[] {
       publish?.ldapPort,
       publish?.ldapsPort,
     ),
-    ...rows('validate.ocsp', validate.ocsp?.address, validate.ocsp?.port),
+    ...toListeners('validate.ocsp', validate.ocsp?.address, validate.ocsp?.port),
   ];
 }
 
@@ -53,7 +56,7 @@ export const getVirtualListeners = (settings: Settings): VirtualListeners => ({
  */
 export function addressesServedBy(
   listener: Pick<ServiceListener, 'address' | 'port'>,
-  all: readonly ServiceListener[],
+  listeners: readonly ServiceListener[],
   virtual: readonly string[],
   local: readonly LocalAddress[],
 ): string[] {
@@ -63,7 +66,9 @@ export function addressesServedBy(
     local.some(
       (localAddress) => isSameHost(localAddress.cidr, address) && isInSubnet(cidr, localAddress.cidr),
     );
-  const samePort = all.filter(({ address, port }) => port === listener.port && address !== listener.address);
+  const samePort = listeners.filter(
+    ({ address, port }) => port === listener.port && address !== listener.address,
+  );
   return virtual.filter(
     (cidr) => covers(listener.address, cidr) && !samePort.some(({ address }) => covers(address, cidr)),
   );

@@ -15,17 +15,18 @@ import { addressesServedBy, type VirtualListeners } from './service-listeners.ts
 const RETRY_MS = 250;
 
 /** Applies to the servers that this process starts from now on. */
-export function extendListeners({ addresses, listeners: all }: VirtualListeners, log: Log): void {
+export function extendListeners({ addresses, listeners }: VirtualListeners, log: Log): void {
   subscribe('tracing:net.server.listen:asyncEnd', (message) => {
     const { server } = message as { server: Server };
     const bound = server.address();
     if (typeof bound === 'string' || bound === null || isWildcard(bound.address)) return;
-    const listener = all.find(
+    const listener = listeners.find(
       ({ address, port }) => port === bound.port && isSameHost(address, bound.address),
     );
     if (!listener) return;
     for (const cidr of addresses) {
-      const isServed = (): boolean => addressesServedBy(listener, all, [cidr], localAddresses()).length > 0;
+      const isServed = (): boolean =>
+        addressesServedBy(listener, listeners, [cidr], localAddresses()).length > 0;
       forward({ host: stripCidrPrefix(cidr), port: listener.port }, server, isServed, log);
     }
   });
@@ -37,13 +38,13 @@ function forward(
   isServed: () => boolean,
   log: Log,
 ): void {
-  const extra = createServer(
+  const extraServer = createServer(
     { allowHalfOpen: Reflect.get(target, 'allowHalfOpen'), noDelay: true },
     (socket) => (target.listening ? target.emit('connection', socket) : socket.destroy()),
   ).unref();
-  extra.maxConnections = target.maxConnections;
+  extraServer.maxConnections = target.maxConnections;
   let lastCode: string | undefined;
-  extra.on('error', ({ code }: NodeJS.ErrnoException) => {
+  extraServer.on('error', ({ code }: NodeJS.ErrnoException) => {
     if (code !== 'EADDRNOTAVAIL' && code !== lastCode)
       log.error({ ...endpoint, code }, 'cannot listen on the service address');
     lastCode = code;
@@ -51,7 +52,7 @@ function forward(
   const timer = setInterval(() => {
     if (!target.listening) {
       clearInterval(timer);
-      extra.close();
-    } else if (!extra.listening && isServed()) extra.listen(endpoint);
+      extraServer.close();
+    } else if (!extraServer.listening && isServed()) extraServer.listen(endpoint);
   }, RETRY_MS).unref();
 }

@@ -18,7 +18,7 @@ import { promisify } from 'node:util';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
 
-const WAIT_MS = 10_000; // A server that accepts nothing for this long is considered down.
+const STALL_TIMEOUT_MS = 10_000; // A server that accepts nothing for this long is considered down.
 const REJECTION_WAIT_MS = 1_000; // How long to wait for a server to object.
 const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
 const APP = 'sealgate';
@@ -27,7 +27,7 @@ export interface SyslogMessage {
   /** 0 to 7 (RFC 5424 §6.2.1). */
   readonly severity: number;
   readonly atMs: number;
-  /** MSGID. */
+  /** MSGID. `alarm` marks an alert. */
   readonly kind: 'log' | 'alarm';
   /** One line. */
   readonly text: string;
@@ -42,8 +42,11 @@ export interface SyslogLink {
 
 type Sender = Pick<Settings, 'hostname' | 'logs'>;
 
-const facilityCode = ({ logs: { facility } }: Sender): number =>
-  facility === 'mail' ? 2 : facility === 'daemon' ? 3 : 16 + Number(facility.at(-1));
+function facilityCode({ logs: { facility } }: Sender): number {
+  if (facility === 'mail') return 2;
+  if (facility === 'daemon') return 3;
+  return 16 + Number(facility.at(-1)); // local0 to local7
+}
 
 const formatPriority = (sender: Sender, { severity }: SyslogMessage): string =>
   `<${facilityCode(sender) * 8 + severity}>`;
@@ -130,7 +133,10 @@ async function secureSocket(host: string, port: number, { logs }: Sender): Promi
 }
 
 function destroyIfStalled<T>(stream: Writable, work: Promise<T>): Promise<T> {
-  const timer = setTimeout(() => stream.destroy(new Error('the server is not accepting data')), WAIT_MS);
+  const timer = setTimeout(
+    () => stream.destroy(new Error('the server is not accepting data')),
+    STALL_TIMEOUT_MS,
+  );
   return work.finally(() => clearTimeout(timer));
 }
 

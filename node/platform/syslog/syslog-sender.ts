@@ -12,7 +12,7 @@ const BATCH_SIZE = 200;
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 30_000;
 const RECOVERY_MS = 1_000; // A connection must last this long to count as recovered, because UDP and `logger` report errors late.
-const LAST_LINES_MS = 1_000; // How long shutdown waits for the last lines to be sent.
+const FLUSH_TIMEOUT_MS = 1_000; // How long shutdown waits for the last lines to be sent.
 const WARNING = 4;
 
 export interface SyslogSender {
@@ -78,7 +78,7 @@ export function createSyslogSender(
       if (running)
         await withTimeout(
           running.then(() => link?.end()),
-          LAST_LINES_MS,
+          FLUSH_TIMEOUT_MS,
         ).catch(() => {});
       closed.abort();
       link?.destroy();

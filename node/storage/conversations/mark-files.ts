@@ -1,5 +1,5 @@
 /**
- * The files that record protected conversations: `<year>-<month>.<random>`, with one number per line, which is the
+ * The files that record protected conversations, named `<year>-<month>.<random>`, with one number per line, which is the
  * digest of a thread key followed by four bits of marks.
  *
  * Only the process that created a file appends to it. Every copy of it, on another gateway or in a backup, is therefore a
@@ -14,7 +14,7 @@ const RETENTION_MONTHS = 24;
 const FILE_NAME = /^\d{4}-\d\d\.[0-9a-f]{16}$/;
 const MARKS_RANGE = 16;
 
-/** Returns the marks of each key. */
+/** Returns the marks (flags that say how a conversation is protected) of each thread key. */
 export type FindMarks = (keys: readonly string[]) => Promise<Marks[]>;
 
 /** 48 bits. A collision can only add protection. */
@@ -32,7 +32,7 @@ export const isMarkFile = (name: string): boolean => FILE_NAME.test(name);
 /** Exists from the start of `peer` until it has the marks that other gateways made while it was down. */
 export const behindFlagPath = (folder: string): string => join(folder, 'behind');
 
-/** Exists while messages that a failed gateway has not decided await their takeover. They may start conversations. */
+/** Exists while a failed gateway's unprocessed messages await takeover. They may start conversations. */
 export const takeoverFlagPath = (folder: string): string => join(folder, 'awaiting-takeover');
 
 export function isExpired(name: string, nowMs: number): boolean {

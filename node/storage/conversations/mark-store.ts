@@ -1,4 +1,4 @@
-/** The marks of protected conversations, as `protect` writes and finds them. It also reads what other gateways have sent. */
+/** Stores and looks up the marks of protected conversations for `protect`, including those from other gateways. */
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ import {
 export const TAKEOVER_WAIT_MS = 5 * MINUTE_MS; // Well above the usual `cluster.takeoverAfterMs`.
 const REFRESH_MS = 50; // Shorter than any reply takes, and long enough not to list the folder for every message.
 
-const LOAD_MAX = 0.75; // The share of used slots above which the table grows.
+const LOAD_FACTOR_MAX = 0.75; // The share of used slots above which the table grows.
 
 /** `find` and `add` reject with the code `unavailable` if the disk fails, so that the message waits. */
 export interface MarkStore {
@@ -113,7 +113,7 @@ function throwUnavailable(cause: Error): never {
 }
 
 /**
- * A hash table of marks with open addressing. A `Map` would need several times the memory, and ends at 16 million
+ * A hash table of marks with open addressing. A `Map` would need several times the memory, and is limited to 16 million
  * entries.
  */
 class MarkTable {
@@ -131,7 +131,7 @@ class MarkTable {
     const existing = this.#slots[slot]!;
     this.#slots[slot] = toEntry(digest, entryMarks(existing) | entryMarks(entry));
     if (existing === 0) this.#count += 1;
-    if (this.#count > this.#slots.length * LOAD_MAX) this.#grow();
+    if (this.#count > this.#slots.length * LOAD_FACTOR_MAX) this.#grow();
   }
 
   #findSlot(digest: number): number {

@@ -1,4 +1,4 @@
-/** Rewrites a file of decision records without some of them. */
+/** Rewrites a file of decision records, omitting the erased ones. */
 import { readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -16,7 +16,7 @@ export async function eraseRecords(
     if (error.code !== undefined && error.code !== 'malformed') throw error;
     return null;
   });
-  // A damaged file cannot be searched, and serves no replay.
+  // A damaged file can be neither searched nor replayed.
   if (lines === null) return rmSync(file.path, { force: true });
   if (!lines.some(isErased)) return;
   // `protect` may still be appending to it, and begins a new file when it finds that this one is gone.
@@ -24,12 +24,12 @@ export async function eraseRecords(
   renameSync(file.path, path);
   for (;;) {
     const { size } = statSync(path);
-    const kept = (await readLines({ ...file, path })).filter((line) => !isErased(line));
+    const remaining = (await readLines({ ...file, path })).filter((line) => !isErased(line));
     const sealer = new RecordSealer();
     const blocks = [sealer.header(readFileSync(publicKeyPath))];
-    for (let offset = 0; offset < kept.length; offset += BLOCK_LINES)
-      blocks.push(await sealer.sealBlock(kept.slice(offset, offset + BLOCK_LINES)));
+    for (let offset = 0; offset < remaining.length; offset += BLOCK_LINES)
+      blocks.push(await sealer.sealBlock(remaining.slice(offset, offset + BLOCK_LINES)));
     if (statSync(path).size !== size) continue;
-    return kept.length === 0 ? rmSync(path) : writeDurable(path, Buffer.concat(blocks));
+    return remaining.length === 0 ? rmSync(path) : writeDurable(path, Buffer.concat(blocks));
   }
 }

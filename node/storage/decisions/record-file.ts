@@ -22,8 +22,8 @@ const LENGTH_BYTES = 4;
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-const NAME = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
-const LEVEL = 1; // Half the cost of level 6, and 10% larger.
+const FILE_NAME_PATTERN = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
+const COMPRESSION_LEVEL = 1; // Half the cost of level 6, and 10% larger.
 
 const deflate = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
 
@@ -52,7 +52,7 @@ export class RecordSealer {
 
   /** Calls must not overlap. */
   async sealBlock(lines: readonly string[]): Promise<Buffer> {
-    const plain = await deflate(Buffer.from(lines.join('\n')), { level: LEVEL });
+    const plain = await deflate(Buffer.from(lines.join('\n')), { level: COMPRESSION_LEVEL });
     const cipher = createCipheriv('aes-256-gcm', this.#key, blockNonce(this.#blocks++));
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32BE(plain.length + TAG_BYTES);
@@ -71,7 +71,7 @@ export function listRecordFiles(folder: string): RecordFile[] {
   return listNames(folder)
     .sort()
     .flatMap((name) => {
-      const startTime = NAME.exec(name)?.[1];
+      const startTime = FILE_NAME_PATTERN.exec(name)?.[1];
       return startTime === undefined ? [] : [{ path: join(folder, name), startMs: Number(startTime) }];
     });
 }

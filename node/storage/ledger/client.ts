@@ -45,19 +45,19 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
     purge: () => call('purge', null),
     readStream: (name) =>
       withRetry(async () => {
-        const all: StoredEvent[] = [];
-        await stream('readStream', { stream: name }, ({ events }) => void all.push(...events)).done;
-        return all;
+        const storedEvents: StoredEvent[] = [];
+        await stream('readStream', { stream: name }, ({ events }) => void storedEvents.push(...events)).done;
+        return storedEvents;
       }),
     async read(from, limit) {
-      const all: StoredEvent[] = [];
-      while (all.length < limit) {
-        const range = { from: from + BigInt(all.length), limit: limit - all.length };
+      const storedEvents: StoredEvent[] = [];
+      while (storedEvents.length < limit) {
+        const range = { from: from + BigInt(storedEvents.length), limit: limit - storedEvents.length };
         const events = decodeWireEvents(await call('read', { ...range, asRecords: true }));
         if (events.length === 0) break;
-        all.push(...events);
+        storedEvents.push(...events);
       }
-      return all;
+      return storedEvents;
     },
     subscribe: (from, onChunk) => followLedger(stream, from, onChunk, closed.signal),
     head: (level) => call('head', level ?? null),

@@ -22,7 +22,7 @@ import type { LedgerPort } from './port.ts';
 // A snapshot is used only if the same version wrote it and the log contains its head. Otherwise everything is replayed,
 // with the same result, so failing to read or write a snapshot is never an error.
 
-const NAME = `read-models-${READ_MODELS_FORMAT}`;
+const SNAPSHOT_NAME = `read-models-${READ_MODELS_FORMAT}`;
 
 /** With more OpenPGP keys than this, saving would hold up mail for 100 ms, so start-up replays the log instead. */
 const KEYS_MAX = 20_000;
@@ -36,7 +36,7 @@ interface ModelsSnapshot {
 /** Leaves the models empty if there is no usable snapshot. */
 async function restoreModels(ledger: Pick<LedgerPort, 'snapshots'>, models: ReadModels): Promise<void> {
   try {
-    const snapshot = await ledger.snapshots.load(NAME);
+    const snapshot = await ledger.snapshots.load(SNAPSHOT_NAME);
     const contents = snapshot && (deserialize(snapshot.data) as ModelsSnapshot); // The store has verified its hash.
     if (contents?.version === VERSION && contents.state.position === snapshot?.at.position)
       return models.restore(contents.state);
@@ -83,14 +83,14 @@ async function saveModels(
   try {
     const contents: ModelsSnapshot = { version: VERSION, state: models.save() };
     const { position, hash, generation } = at;
-    await ledger.snapshots.save(NAME, { position, hash, generation }, serialize(contents));
+    await ledger.snapshots.save(SNAPSHOT_NAME, { position, hash, generation }, serialize(contents));
   } catch {
     // The next start just replays more.
   }
 }
 
 const SAVE_INTERVAL_EVENTS = 5000n; // Replaying this many takes less than a second.
-const SAVE_AT_STOP_MS = 3000; // The ledger may already be gone, and shutdown must not wait for it.
+const FINAL_SAVE_TIMEOUT_MS = 3000; // The ledger may already be gone, and shutdown must not wait for it.
 
 export interface ModelsFeed {
   /** Resolves when the models have seen this position. */
@@ -148,7 +148,7 @@ export async function feedModels(
     await saveModels(ledger, models, head);
   };
   const apply = (event: StoredEvent): void => {
-    if (event.position <= models.position) return; // The end of a fork has applied it.
+    if (event.position <= models.position) return; // Already applied when a fork ended.
     models.apply(event);
     head = event;
     if (isRedaction(event) && event.position > redactedTo) staleFrom ??= event.position;
@@ -204,7 +204,7 @@ export async function feedModels(
       subscription.stop();
       if (!savesSnapshots) return;
       const last = saving.run(() => save(1n));
-      await withTimeout(last, SAVE_AT_STOP_MS);
+      await withTimeout(last, FINAL_SAVE_TIMEOUT_MS);
     },
     fork() {
       const base = models.position;

@@ -47,7 +47,7 @@ export const journalId = ({ changes, dataKeys }: OfflineJournal): string =>
 /** Adding rejects with `no-quorum` if offline operation is off or over, or the journal is full. */
 export interface OfflinePort {
   status(): Promise<OfflineStatus>;
-  /** Without what is set aside. Null if there is nothing else. */
+  /** The current journal, excluding those that are set aside. Null if it is empty. */
   read(): Promise<OfflineJournal | null>;
   /** Durable once resolved, and idempotent by the first event's id. */
   addChange(batch: readonly NewEvent[], base: Position): Promise<void>;
@@ -58,7 +58,7 @@ export interface OfflinePort {
   readStream(stream: string): Promise<readonly StoredEvent[]>;
   /** Empties the journal. Returns false, without doing so, unless it has exactly this many changes and data keys. */
   clear(entries: number): Promise<boolean>;
-  /** Keeps what `read` returns for a later merge, and starts an empty journal, which gets a base of its own. */
+  /** Sets the current journal aside for a later merge, and starts an empty one with its own base. */
   setAside(): Promise<void>;
   /** The journals that were set aside, oldest first. Their secrets remain usable. */
   readAside(): Promise<readonly OfflineJournal[]>;

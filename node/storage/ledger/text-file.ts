@@ -98,7 +98,7 @@ export function createTextStore(files: Files): TextStore {
   }
 
   function close(): void {
-    for (const item of new Set([snapshotFile, file])) if (item !== null) closeSync(item);
+    for (const fd of new Set([snapshotFile, file])) if (fd !== null) closeSync(fd);
     snapshotFile = null;
     file = null;
   }
@@ -134,7 +134,8 @@ export function createTextStore(files: Files): TextStore {
       if (buffered)
         return buffered.bytes.toString('base64url', start - buffered.start, start - buffered.start + length);
       const bytes = Buffer.allocUnsafe(length);
-      if (readSync((start < snapshotEnd ? snapshotFile : file) ?? -1, bytes, 0, length, start) !== length)
+      const source = start < snapshotEnd ? snapshotFile : file;
+      if (readSync(source ?? -1, bytes, 0, length, start) !== length)
         throw new Error('a read model text is truncated');
       return bytes.toString('base64url');
     },

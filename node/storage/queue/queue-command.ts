@@ -24,27 +24,27 @@ const RESULT_TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for th
 const POLL_MS = 20;
 
 const by = z.string().max(BY_CHARS_MAX);
-const audit = { by, reason: z.string().max(REASON_CHARS_MAX).optional() };
+const auditFields = { by, reason: z.string().max(REASON_CHARS_MAX).optional() };
 const queueId = z.string().refine(isQueueId, 'not a queue id');
 const domain = z.string().min(1).max(DOMAIN_CHARS_MAX);
 
 export const queueCommandSchema = z.discriminatedUnion('command', [
   /** Retry now. */
-  z.strictObject({ command: z.literal('retry'), queueId, ...audit }),
+  z.strictObject({ command: z.literal('retry'), queueId, ...auditFields }),
   /** Put on hold until released. */
-  z.strictObject({ command: z.literal('hold'), queueId, ...audit }),
-  z.strictObject({ command: z.literal('release'), queueId, ...audit }),
+  z.strictObject({ command: z.literal('hold'), queueId, ...auditFields }),
+  z.strictObject({ command: z.literal('release'), queueId, ...auditFields }),
   /** Delete without notifying the sender. */
-  z.strictObject({ command: z.literal('delete'), queueId, ...audit }),
+  z.strictObject({ command: z.literal('delete'), queueId, ...auditFields }),
   /** Bounce now. `text`, if given, replaces the last reply. */
   z.strictObject({
     command: z.literal('return'),
     queueId,
     text: z.string().max(REASON_CHARS_MAX).optional(),
-    ...audit,
+    ...auditFields,
   }),
   /** Retry everything for `example.org`, or for `.example.org` including its subdomains. Messages on hold are skipped. */
-  z.strictObject({ command: z.literal('flush'), domain, ...audit }),
+  z.strictObject({ command: z.literal('flush'), domain, ...auditFields }),
   /** Allow these ids to be queued again, because their message has come back from another gateway. */
   z.strictObject({ command: z.literal('forget'), queueIds: z.array(queueId), by }),
   /** Apply one action to every message with a pending recipient in the domain (written as for `flush`). */
@@ -53,7 +53,7 @@ export const queueCommandSchema = z.discriminatedUnion('command', [
     act: z.enum(['retry', 'hold', 'release', 'delete', 'return']),
     domain,
     text: z.string().max(REASON_CHARS_MAX).optional(),
-    ...audit,
+    ...auditFields,
   }),
 ]);
 

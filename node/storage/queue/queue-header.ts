@@ -117,7 +117,8 @@ export function buildQueueId(
   recipients: readonly string[],
   variant: readonly string[] = [],
 ): string {
-  return `${spoolId}.${group}${variant.length > 0 ? `-${recipientsDigest(variant)}` : ''}.${recipientsDigest(recipients)}`;
+  const variantSuffix = variant.length > 0 ? `-${recipientsDigest(variant)}` : '';
+  return `${spoolId}.${group}${variantSuffix}.${recipientsDigest(recipients)}`;
 }
 
 const recipientsDigest = (names: readonly string[]): string =>

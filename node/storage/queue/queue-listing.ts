@@ -64,7 +64,7 @@ export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
   return listQueue(layout);
 }
 
-/** The ids that have left the queue. The sender drops a file that comes again under one of them. */
+/** The ids that have left the queue. The sender discards a file that is queued again with one of them. */
 export const departedQueueIds = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
 
 /** The named routes that queued messages wait for. */

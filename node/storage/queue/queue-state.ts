@@ -18,7 +18,7 @@ export interface RecipientState {
   readonly nextHop?: string;
 }
 
-/** An operator's order to delete or bounce a message. It is journaled until it has been carried out. */
+/** An operator's request to delete or bounce a message. It is journaled until it has been carried out. */
 export interface Cancellation {
   readonly act: 'delete' | 'return';
   /** Limits it to the recipients in `example.org`, or in `.example.org` and its subdomains. */
@@ -51,15 +51,16 @@ export interface QueuedState {
   readonly isHeldByOperator?: true;
   /** When a quarantined report to an outside address is deleted. If absent, an operator decides. */
   readonly heldUntilMs?: number;
-  /** The delay notice was queued. */
-  readonly delayTold: boolean; // legacy name
+  /** Whether the sender has been notified of the delay, that is, the delay notice was queued. */
+  readonly delayTold: boolean;
   /** The destination that was unreachable. All its messages are retried as soon as it responds. */
   readonly unreachable: string | null;
   readonly recipients: readonly RecipientState[];
+  /** The last SMTP reply or error. */
   readonly lastAnswer: string;
   /** Other queued messages whose departure must be remembered for as long as this one is queued. */
   readonly asksFor?: readonly string[];
-  /** While there are any, no delivery begins. */
+  /** No delivery starts while any are pending. */
   readonly cancellations?: readonly Cancellation[];
 }
 
@@ -69,6 +70,7 @@ export const QUARANTINED = 'quarantined';
 export const isQuarantined = ({ held, lastAnswer }: QueuedState): boolean =>
   held && lastAnswer.startsWith(QUARANTINED);
 
+/** `gone`: the message with this id has left the queue. `forgotten`: the id may be queued again. */
 export type JournalLine = QueuedState | { readonly gone: string } | { readonly forgotten: string };
 
 export function journalPath(layout: Layout): string {

@@ -4,7 +4,7 @@
  * Each copy is written to `incoming` and synced. Only when all copies of a message are there are they renamed into
  * `ready`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
  * that folder covers all copies and all concurrent messages. A copy whose file already exists is left alone (see
- * `queueIdOf`).
+ * `buildQueueId`).
  * Errors: `QueueWriteError` with `queue-full` or `unavailable` (retry later), or `queue-broken` (a failed sync, which
  * needs an operator). Some copies may be queued by then; writing them all again is safe.
  */

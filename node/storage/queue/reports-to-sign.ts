@@ -1,8 +1,8 @@
 /**
- * Routes the reports that `send` writes to outside addresses through `protect`, because `send` has no DKIM key. They
- * are sealed to `protect` in a separate folder, and `protect` signs and queues them.
+ * Routes the reports that `send` writes to outside addresses through `protectQueue`, because `send` has no DKIM key. They
+ * are sealed to `protectQueue` in a separate folder, and `protectQueue` signs and queues them.
  *
- * Nothing else takes this route: `protect` signs only reports that `send` could have written.
+ * Nothing else takes this route: `protectQueue` signs only reports that `send` could have written.
  */
 import { existsSync } from 'node:fs';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
@@ -19,12 +19,12 @@ export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWrit
       const diverted = canDivert ? copies.filter(({ header }) => isForOutside(header)) : [];
       if (diverted.length > 0) {
         // Opened each time, since the key may have changed since the last report.
-        const protect = createQueueWriter({
+        const protectQueue = createQueueWriter({
           ...layout,
           queuePublicKey: layout.spoolPublicKey,
           queueReady: layout.queueReports,
         });
-        await protect.write(diverted).finally(() => protect.close());
+        await protectQueue.write(diverted).finally(() => protectQueue.close());
       }
       await queue.write(copies.filter((copy) => !diverted.includes(copy)));
     },

@@ -61,7 +61,7 @@ export type WebmailProblem = (typeof PROBLEMS)[number];
 export type WebmailServerState = z.infer<typeof serverSchema>;
 export type WebmailState = z.infer<typeof stateSchema>;
 
-/** Why a message is deferred that uses a feature which its server lacks. */
+/** The reason for deferring a message that needs a feature which its server lacks. */
 export const OUTDATED_SERVER = 'the webmail server does not understand this message; upgrade the server';
 
 export const NO_WEBMAIL: WebmailState = { v: 1, servers: [], refusedPosts: 0 };

@@ -11,7 +11,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const HASH_BYTES = 8; // Enough to tell two histories of one cluster apart.
-const CONTENT = /^([1-9]\d*) ([0-9a-f]{16})\n$/;
+const CONTENT_PATTERN = /^([1-9]\d*) ([0-9a-f]{16})\n$/;
 
 export const shortHash = (hash: Uint8Array): string => Buffer.from(hash).toString('hex', 0, HASH_BYTES);
 
@@ -51,7 +51,7 @@ export async function publishHead(
 /** Undefined if the log is empty or the file is unreadable, as it can be after a power cut. */
 export function readPublishedHead(path: string): LogHead | undefined {
   try {
-    const [, position, hash] = CONTENT.exec(readFileSync(path, 'utf8')) ?? [];
+    const [, position, hash] = CONTENT_PATTERN.exec(readFileSync(path, 'utf8')) ?? [];
     return position && hash ? { position, hash } : undefined;
   } catch {
     return undefined;

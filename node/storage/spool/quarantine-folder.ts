@@ -25,12 +25,14 @@ import { parseSpoolFileName, SPOOL_FILE_SUFFIX } from './spool-id.ts';
 /** What the CLI and the admin UI show of a quarantined message. A storage format. */
 export interface QuarantineMetadata {
   readonly v: 1;
+  /** Identifies the quarantine entry. */
   readonly holdId: string;
   readonly spoolId: string;
   readonly sender: string | null;
   readonly recipients: readonly string[];
   readonly sizeBytes: number;
   readonly reason: string;
+  /** When the message was quarantined. */
   readonly heldAtMs: number;
   /** Released automatically when one of these methods becomes possible for a recipient. If absent, only released by hand. */
   readonly waitsFor?: readonly Method[];
@@ -38,9 +40,9 @@ export interface QuarantineMetadata {
   readonly pdfWait?: PdfWait;
   /** The organisation whose rules applied. Absent if none did, or if an earlier version quarantined it. */
   readonly organisation?: string;
-  /** The rule whose `entry` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */
+  /** The rule whose `hold` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */
   readonly rule?: string;
-  /** What content rules found. Absent if nothing that they found bears on the decision. */
+  /** The findings of content rules. Absent if none affected the decision. */
   readonly findings?: readonly RuleFinding[];
 }
 
@@ -146,7 +148,7 @@ export function requestRelease(layout: QuarantineLayout, holdId: string, request
   return true;
 }
 
-/** True from `requestRelease` until the pipeline has processed the message again, or `protect` has given the request up. */
+/** True from `requestRelease` until the pipeline has processed the message again, or `protect` has abandoned the request. */
 export function isBeingReleased(layout: QuarantineLayout, holdId: string): boolean {
   const spooled = join(layout.spoolReady, `${parseHoldId(holdId)}${SPOOL_FILE_SUFFIX}`);
   if (existsSync(releaseFilePath(layout, holdId))) return true;

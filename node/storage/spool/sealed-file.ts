@@ -181,7 +181,7 @@ export interface OpenedFile<H> {
 }
 
 /** Opens a sealed file and reads the sealed key at its start. */
-function readSealedKey(path: string): { fd: number; box: Buffer } {
+function readSealedKey(path: string): { fd: number; sealedKey: Buffer } {
   const fd = openSync(path, 'r');
   const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a sealed key of the usual size.
   const prefixBytes = readSync(fd, prefix, 0, PREAMBLE_BYTES, 0);
@@ -189,13 +189,13 @@ function readSealedKey(path: string): { fd: number; box: Buffer } {
     closeSync(fd);
     throw new SealedFileError('not a sealed file');
   }
-  if (6 + prefix.readUInt16BE(4) === prefixBytes) return { fd, box: prefix.subarray(6, prefixBytes) };
+  if (6 + prefix.readUInt16BE(4) === prefixBytes) return { fd, sealedKey: prefix.subarray(6, prefixBytes) };
   const sealedKey = Buffer.alloc(prefix.readUInt16BE(4));
   if (readSync(fd, sealedKey, 0, sealedKey.length, 6) !== sealedKey.length) {
     closeSync(fd);
     throw new SealedFileError('sealed file is truncated');
   }
-  return { fd, box: sealedKey };
+  return { fd, sealedKey };
 }
 
 /** Opens a file whose key `unsealKey` decrypts. The header is read and checked at once. */
@@ -203,7 +203,7 @@ export async function openSealedFile<H>(
   path: string,
   unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
 ): Promise<OpenedFile<H>> {
-  const { fd, box: sealedKey } = readSealedKey(path);
+  const { fd, sealedKey } = readSealedKey(path);
   let reader: ChunkReader | null = null;
   const close = ({ freeChunks } = { freeChunks: false }): void => {
     reader?.release(freeChunks);

@@ -5,7 +5,7 @@
  * blocks, and sync both. Overwriting a spare file of the same size syncs only the data.
  *
  * The process that finishes messages keeps spares (`createFileRecycler`), and the one that creates messages takes them
- * (`SpareFiles`). A spare is claimed by renaming it, so only one taker gets it.
+ * (`SpareFiles`). A spare is claimed by renaming it, so only one process gets it.
  *
  * Safety: a spare used to be a message in `ready`. If it were overwritten before the removal of that name is durable, a
  * power cut could bring the name back with half of another message. A spare is therefore taken only after a sync of
@@ -37,7 +37,7 @@ const IDLE_MS = 60_000;
 const LIST_BELOW = 16; // Listing the folder costs about 30 µs, so it is not done on every sync.
 const FULL_RECHECK_MS = 250; // Listing a full folder costs a fifth as much as a message, so it is rate-limited.
 
-/** `<steps>-<serial>`, so that a taker knows the size. Later runs never reuse a serial. */
+/** `<steps>-<serial>`, so that the name shows the size. Later runs never reuse a serial. */
 function spareName(sizeBytes: number, serial: string): string {
   return `${Math.ceil(sizeBytes / FILE_STEP_BYTES)}-${serial}`;
 }

@@ -42,7 +42,7 @@ export const isInternalNoticeId = (id: string): boolean => /^[^.]+\.0\.endings\b
 /** The spool id that a cluster gives to an invitation or receipt has no time, and no trace of its own. */
 export const isSystemMailId = (id: string): boolean => spooledAtMs(id) === 0;
 
-/** Its ID in queue listings. The bare spool id would also match the copies that are queued for other recipients. */
+/** A spooled message's ID in queue listings. The bare spool id would also match the copies that are queued for other recipients. */
 export const unprocessedQueueId = (spoolId: string): string => `${spoolId}.spool`;
 
 export const spoolFilePath = ({ spoolReady }: { readonly spoolReady: string }, spoolId: string): string =>

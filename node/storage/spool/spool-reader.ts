@@ -1,7 +1,7 @@
 /**
  * The reading side of the spool, for `protect`: reports each sealed message in `ready` shortly after it arrives.
  *
- * `fs.watch` signals new files; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
+ * `fs.watch` signals new files; a scan at the start and every SCAN_INTERVAL_MS finds what it missed (its queue may overflow). The
  * same message is reported by every scan until it is in progress or removed.
  */
 
@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { parseSpoolFileName } from './spool-id.ts';
 
-const SCAN_MS = 2000; // The longest that a file missed by the watcher waits.
+const SCAN_INTERVAL_MS = 2000; // The longest that a file missed by the watcher waits.
 
 export interface SpooledFile {
   readonly spoolId: string;
@@ -43,16 +43,16 @@ export function createSpoolReader(
     const spoolId = parseSpoolFileName(name);
     if (spoolId === null || stopped || isInProgress(spoolId)) return;
     const path = `${folder}/${name}`;
-    const sizeBytes = sizeOf(path);
+    const sizeBytes = getFileSize(path);
     if (sizeBytes !== null) onMessage({ spoolId, path, sizeBytes, isRetry });
   }
 
-  async function scan(first = false): Promise<void> {
+  async function scan(isFirstScan = false): Promise<void> {
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
     const halted = isHalted();
-    if (!halted) for (const name of names.sort()) emit(name, first); // Oldest first: the ids begin with the time.
-    if (!stopped) timer = setTimeout(() => void scan(first && halted), SCAN_MS);
+    if (!halted) for (const name of names.sort()) emit(name, isFirstScan); // Oldest first: the ids begin with the time.
+    if (!stopped) timer = setTimeout(() => void scan(isFirstScan && halted), SCAN_INTERVAL_MS);
   }
 
   const watcher = watch(folder, (_event, name) => {
@@ -70,7 +70,7 @@ export function createSpoolReader(
 }
 
 /** Returns null if the file is gone or cannot be read now. */
-function sizeOf(path: string): number | null {
+function getFileSize(path: string): number | null {
   try {
     return statSync(path, { throwIfNoEntry: false })?.size ?? null;
   } catch {

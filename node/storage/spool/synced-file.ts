@@ -27,10 +27,10 @@ export async function writeSynced(path: string, bytes: Buffer, spares?: SpareFil
 /** Passes a position so that the call is `pwrite`. A full disk can cut a write short before the next one fails. */
 function writeWhole(fd: number, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
-    const writeFrom = (done: number): void => {
-      write(fd, bytes, done, bytes.length - done, done, (error, written) => {
+    const writeFrom = (offset: number): void => {
+      write(fd, bytes, offset, bytes.length - offset, offset, (error, written) => {
         if (error) reject(error);
-        else if (done + written < bytes.length) writeFrom(done + written);
+        else if (offset + written < bytes.length) writeFrom(offset + written);
         else resolve();
       });
     };

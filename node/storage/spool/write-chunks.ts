@@ -6,7 +6,7 @@ import { freeChunk } from './sealed-file.ts';
 
 /** `sealed` is unusable afterwards. */
 export function writeChunksSync(fd: number, sealed: readonly Uint8Array[]): void {
-  for (let rest = sealed; rest.length > 0; ) rest = unwritten(rest, writevSync(fd, rest));
+  for (let rest = sealed; rest.length > 0; ) rest = remainingPieces(rest, writevSync(fd, rest));
   sealed.forEach(freeChunk);
 }
 
@@ -16,15 +16,15 @@ export async function writeChunks(
   sealed: readonly Uint8Array[],
   position: number,
 ): Promise<void> {
-  for (let rest = sealed, at = position; rest.length > 0; ) {
-    const { bytesWritten } = await file.writev(rest, at);
-    at += bytesWritten;
-    rest = unwritten(rest, bytesWritten);
+  for (let rest = sealed, offset = position; rest.length > 0; ) {
+    const { bytesWritten } = await file.writev(rest, offset);
+    offset += bytesWritten;
+    rest = remainingPieces(rest, bytesWritten);
   }
   sealed.forEach(freeChunk);
 }
 
 /** A full disk can cut a write short before the next one fails. */
-function unwritten(pieces: readonly Uint8Array[], writtenBytes: number): Buffer[] {
+function remainingPieces(pieces: readonly Uint8Array[], writtenBytes: number): Buffer[] {
   return writtenBytes === sizeOf(pieces) ? [] : [Buffer.concat(pieces).subarray(writtenBytes)];
 }

@@ -9,8 +9,8 @@ import { overwriteLines, withFileForEdit } from '#node/platform/files/overwrite-
 import type { TraceExpiry } from './expiry.ts';
 import { isBlank } from './journal-tail.ts';
 
-const TIME = /"atMs":(\d+)/;
-const MESSAGE_IDS = /"(?:spoolId|traceId)":"([^"]+)"/g;
+const TIME_PATTERN = /"atMs":(\d+)/;
+const MESSAGE_ID_PATTERN = /"(?:spoolId|traceId)":"([^"]+)"/g;
 
 /** Resolves to whether any line remains. Must not overlap with an erasure, which could write a line back. */
 export type ExpireJournals = (expiry: TraceExpiry, signal: AbortSignal) => Promise<boolean>;
@@ -21,7 +21,7 @@ export function createJournalExpirer(folder: string): ExpireJournals {
   return async (expiry, signal) => {
     const updated = new Map<string, number>();
     const names = existsSync(folder) ? readdirSync(folder) : [];
-    for (const name of names.filter((item) => item.endsWith('.jsonl'))) {
+    for (const name of names.filter((fileName) => fileName.endsWith('.jsonl'))) {
       signal.throwIfAborted();
       await withFileForEdit(join(folder, name), async (file) => {
         const stats = await file.stat();
@@ -45,8 +45,8 @@ async function expireLines(
   /** A crash may have cut off the time of a line. */
   function hasExpired(line: string, defaultMs: number): boolean {
     if (isBlank(line)) return false;
-    const atMs = Number(TIME.exec(line)?.[1] ?? defaultMs);
-    if (atMs < beforeMs && ![...line.matchAll(MESSAGE_IDS)].some(([, id = '']) => waiting.has(id)))
+    const atMs = Number(TIME_PATTERN.exec(line)?.[1] ?? defaultMs);
+    if (atMs < beforeMs && ![...line.matchAll(MESSAGE_ID_PATTERN)].some(([, id = '']) => waiting.has(id)))
       return true;
     oldestMs = Math.min(oldestMs, atMs);
     return false;

@@ -3,7 +3,7 @@ export interface TraceExpiry {
   readonly nowMs: number;
   /** Older records have expired. */
   readonly beforeMs: number;
-  /** The spool ids of messages that still wait. Their records do not expire. */
+  /** The spool ids of messages that are still pending. Their records do not expire. */
   readonly waiting: ReadonlySet<string>;
   /** The disk space that must remain for mail while a database is rewritten. */
   readonly freeBytesMin: number;

@@ -51,9 +51,9 @@ function openAll(folder: string, name: string): OpenFile[] {
   }
   // A file renamed during the loop may have been opened twice.
   return files.filter((file, index) => {
-    const first = files.findIndex((other) => other.inode === file.inode) === index;
-    if (!first) closeSync(file.fd);
-    return first;
+    const isFirst = files.findIndex((other) => other.inode === file.inode) === index;
+    if (!isFirst) closeSync(file.fd);
+    return isFirst;
   });
 }
 
@@ -83,8 +83,8 @@ export function* readNewLines(
   }
 }
 
-/** Reads several journals in step: yields the next piece of each journal that has one, until none has. */
-export function* newLinesInStep<Name extends string>(
+/** Reads several journals in lockstep. Each iteration yields the next chunk of every journal that has one. */
+export function* readNewLinesInLockstep<Name extends string>(
   folder: string,
   journals: readonly Name[],
   from: Readonly<Partial<Record<Name, TailCheckpoint>>>,

@@ -59,6 +59,6 @@ export function parseNoticeMessageId(messageId: string): Pick<TracedNotice, 'pur
 }
 
 export function traceNotice({ journal }: NoticeTracePorts, traceId: string, notice: NoticeEvent): void {
-  const { atMs, ...facts } = notice;
-  journal?.write({ atMs, event: 'notice', spoolId: traceId, ...facts });
+  const { atMs, ...fields } = notice;
+  journal?.write({ atMs, event: 'notice', spoolId: traceId, ...fields });
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import ts from 'typescript';
-import { wireSchemas } from '../../../deploy/generate/wire-schemas.ts';
+import { createWireSchemas } from '../../../deploy/generate/wire-schemas.ts';
 
 const text = { type: 'string' };
 const number = { type: 'number' };
@@ -64,7 +64,7 @@ describe('the schema of a type', () => {
   const files = Object.keys(sources).map((name) => program.getSourceFile(name)!);
   const [all] = checker.getExportsOfModule(checker.getSymbolAtLocation(files[1]!)!);
   const resolved = checker.getTypeArguments(checker.getTypeOfSymbol(all!) as ts.TypeReference);
-  const schemaOf = (type: string, schemas = wireSchemas(checker, files)) =>
+  const schemaOf = (type: string, schemas = createWireSchemas(checker, files)) =>
     schemas.toSchema(resolved[types.indexOf(type)]!, 'answer');
 
   it('describes its JSON form', () => {
@@ -72,7 +72,7 @@ describe('the schema of a type', () => {
   });
 
   it('is a component with descriptions if the type is named, and may be recursive', () => {
-    const schemas = wireSchemas(checker, files);
+    const schemas = createWireSchemas(checker, files);
     assert.deepEqual(schemaOf('Tree', schemas), ref('Tree'));
     const branches = { description: 'Oldest first.', type: 'array', items: ref('Tree') };
     assert.deepEqual(schemas.components(), {

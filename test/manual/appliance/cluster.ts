@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const NETWORK = `sealgate-cluster-${process.pid}`;
@@ -33,7 +33,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     machines[0].says(`sealgate cluster --json | grep -c '"state": "voter"'`, /^3$/m);
 
   before(async () => {
-    const file = debianPackage({ quick: true });
+    const file = ensureDebianPackage({ quick: true });
     execFileSync('sh', ['-c', `ip netns add ${NETWORK} && ip -n ${NETWORK} link set lo up`]);
     for (const [at, node] of ['gateway-1', 'gateway-2', 'witness'].entries()) {
       const machine = await installedGateway({ network: `/run/netns/${NETWORK}` });

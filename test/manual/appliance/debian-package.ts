@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, type MailCounts, REAL_MAIL } from './installed-gateway.ts';
 import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
 
@@ -36,7 +36,7 @@ for (const release of [FIRST_RELEASE, LAST_RELEASE] as const)
     after(() => gateway.remove());
 
     it('upgrades it while mail flows, without losing any', async () => {
-      const present = debianPackage({ quick: true });
+      const present = ensureDebianPackage({ quick: true });
       gateway.install(releasedPackage(release));
       gateway.write('etc/sealgate/sealgate.yaml', SETTINGS);
       run('systemctl restart sealgate');
@@ -74,7 +74,7 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
   let present = '';
 
   before(async () => {
-    present = debianPackage({ quick: true });
+    present = ensureDebianPackage({ quick: true });
     gateway = await installedGateway();
     gateway.install(present);
     await gateway.restart(SETTINGS);

@@ -4,7 +4,7 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { resolveSource } from '../../../deploy/debian/source.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
@@ -28,8 +28,8 @@ describe('an older package', { timeout: 3_600_000 }, () => {
     const packages = {
       first: releasedPackage(FIRST_RELEASE),
       last: releasedPackage(LAST_RELEASE),
-      today: debianPackage({ quick: true }),
-      renamed: debianPackage({ quick: true, version: `${version}.1` }),
+      today: ensureDebianPackage({ quick: true }),
+      renamed: ensureDebianPackage({ quick: true, version: `${version}.1` }),
     };
     machine = await debianMachine();
     for (const [name, file] of Object.entries(packages))

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
 import { type SubnetMachine, subnet } from '#test/support/subnet.ts';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const HOST = '192.0.2.10';
@@ -60,7 +60,7 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   }
 
   before(async () => {
-    const file = debianPackage({ quick: true });
+    const file = ensureDebianPackage({ quick: true });
     for (const number of [1, 2]) {
       const name = `gateway-${number}`;
       const link = network.add(`192.0.2.${number}/24`);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { readInstalledSbom } from '../../../deploy/debian/bill-of-materials.ts';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 
 describe('the contents of the package', { timeout: 3_600_000 }, () => {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-contents-'));
@@ -22,7 +22,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
     });
   let file: string;
   before(() => {
-    file = debianPackage({ quick: true });
+    file = ensureDebianPackage({ quick: true });
     run('dpkg-deb', '-R', file, '.');
   });
   after(() => rmSync(root, { recursive: true, force: true }));
@@ -34,7 +34,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   it('are not rebuilt for the same clean commit', (t) => {
     if (file.includes('.dirty')) return t.skip('the checkout has changes');
     const { mtimeMs } = statSync(file);
-    assert.equal(statSync(debianPackage({ quick: true })).mtimeMs, mtimeMs);
+    assert.equal(statSync(ensureDebianPackage({ quick: true })).mtimeMs, mtimeMs);
   });
 
   it('match the SBOM', () => {

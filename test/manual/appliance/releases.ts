@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 
 /** It runs as one service, and has no packaging of its own. */
 export const FIRST_RELEASE = '33c3f97';
@@ -37,7 +37,7 @@ export function releasedProgram(): { node: string; main: string } {
 /** SEALGATE_TEST_RELEASED names a prebuilt package of the first release. */
 export function releasedPackage(release: typeof FIRST_RELEASE | typeof LAST_RELEASE): string {
   if (release === FIRST_RELEASE)
-    return process.env.SEALGATE_TEST_RELEASED ?? debianPackage({ commit: release, quick: true });
+    return process.env.SEALGATE_TEST_RELEASED ?? ensureDebianPackage({ commit: release, quick: true });
   const tree = releasedTree();
   const built = (): string | undefined => globSync(join(tree, '.build/packages/quick/*.deb'))[0];
   if (!built()) run(tree, 'npm', 'run', 'package', '--', '--quick');

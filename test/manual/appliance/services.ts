@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { CONTENT_RULE, DOCUMENT_MAIL, mailWith } from '#test/support/gateway/document-mail.ts';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const EXPOSURE_MAX = 2;
@@ -83,7 +83,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   };
 
   before(async () => {
-    const file = debianPackage({ quick: true });
+    const file = ensureDebianPackage({ quick: true });
     gateway = await installedGateway({ more: ['chromium', 'clamav-daemon'] });
     gateway.install(file);
   });

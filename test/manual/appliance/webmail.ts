@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
 import { type SubnetMachine, subnet } from '#test/support/subnet.ts';
-import { debianPackage } from '../../../deploy/debian/build-package.ts';
+import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway } from './installed-gateway.ts';
 import {
   WEBMAIL_NAME,
@@ -82,7 +82,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
   const holderFirst = (): Machine[] => (first.link.has(SERVICE_ADDRESS) ? [first, second] : [second, first]);
 
   before(async () => {
-    packageFile = debianPackage({ quick: true });
+    packageFile = ensureDebianPackage({ quick: true });
     first = await addMachine('192.0.2.1');
     await serversHold(first, 1, 0); // Demo mode runs webmail too.
     await first.restart(gatewaySettings('gateway-1', first.address));

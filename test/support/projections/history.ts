@@ -2,8 +2,8 @@
 import { type ApprovalEvent, approvalDecider } from '#domain/admin/approvals/approval.ts';
 import {
   APPROVAL_POLICY_STREAM,
+  type ApprovalPolicyEvent,
   approvalPolicyDecider,
-  type ConsentDemanded,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -92,7 +92,7 @@ export type TestEvent = { readonly actor?: string; readonly reason?: string; rea
   | { readonly domain: string; readonly event: MailDomainEvent }
   | { readonly operator: string; readonly event: OperatorEvent }
   | { readonly approval: string; readonly event: ApprovalEvent }
-  | { readonly consent: true; readonly event: ConsentDemanded }
+  | { readonly consent: true; readonly event: ApprovalPolicyEvent }
   | { readonly cluster: true; readonly event: ClusterEvent }
   | { readonly pdfPair: string; readonly event: PdfPairEvent }
   | { readonly pdfInvitation: string; readonly event: PdfInvitationEvent }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { promptForNetwork } from '../../../deploy/disk-image/console/network-questions.ts';
-import { screenText } from '../../../deploy/disk-image/console/screen-text.ts';
+import { renderScreen } from '../../../deploy/disk-image/console/screen-text.ts';
 
 const ens3 = { name: 'ens3', mac: '52:54:00:00:00:03', isUp: false };
 const ens4 = { name: 'ens4', mac: '52:54:00:00:00:04', isUp: true };
@@ -70,7 +70,7 @@ describe('the screen', () => {
   const page = { address: '0.0.0.0', port: 8080, fingerprint: Array(32).fill('AB').join(':') };
 
   it('fits 80 columns and 24 lines, however many addresses there are', () => {
-    const lines = screenText(
+    const lines = renderScreen(
       { addresses, page, firstPassword: 'xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx' },
       false,
     ).split('\n');
@@ -78,7 +78,7 @@ describe('the screen', () => {
   });
 
   it('shows only the address that the admin UI listens on, and TLS only if it is enabled', () => {
-    const text = screenText(
+    const text = renderScreen(
       { addresses, page: { address: '::1', port: 81, fingerprint: null }, firstPassword: null },
       true,
     );
@@ -86,14 +86,14 @@ describe('the screen', () => {
   });
 
   it('does not wait for a gateway in webmail-only mode', () => {
-    const text = screenText({ addresses, page: null, firstPassword: null, isWebmailOnly: true }, true);
+    const text = renderScreen({ addresses, page: null, firstPassword: null, isWebmailOnly: true }, true);
     assert.match(text, /webmail-only mode/);
     assert.doesNotMatch(text, /Waiting/);
   });
 
   it('passes no control characters to the terminal', () => {
     const page = { address: 'a\u001b[2J\nb', port: 81, fingerprint: null };
-    const text = screenText({ addresses, page, firstPassword: '\u009bx' }, true);
+    const text = renderScreen({ addresses, page, firstPassword: '\u009bx' }, true);
     assert.match(text, /^ +http:\/\/a\?\[2J\?b:81\/$.*password \?x$/ms);
   });
 });

@@ -66,7 +66,9 @@ export function ApprovalsPage() {
       onError: () => setOpenId(undefined), // The error is shown behind the panel.
     },
   );
-  const onApply = (rows: readonly ApprovalRow[]): void => void (apply.isPending || apply.mutate(rows));
+  const onApply = (rows: readonly ApprovalRow[]): void => {
+    if (!apply.isPending) apply.mutate(rows);
+  };
   const isSelectable = (row: ApprovalRow): boolean => mayApprove(row) || mayApply(row);
   const bulkActions = (rows: readonly ApprovalRow[]) => (
     <>
@@ -177,7 +179,7 @@ function DecideDialog({
 }) {
   const { t } = useTranslation();
   const { rows = [], decision = 'approve' } = pendingDecision ?? {};
-  const by = [...new Set(rows.map((row) => operatorName(row.askedBy)))].join(', ');
+  const requesters = [...new Set(rows.map((row) => operatorName(row.askedBy)))].join(', ');
   const [applyImmediately, setApplyImmediately] = useState(true);
   const canApply = decision === 'approve' && rows.some(({ isStored }) => isStored);
   async function decide(reason: string): Promise<void> {
@@ -196,7 +198,9 @@ function DecideDialog({
     <ReasonDialog
       opened={pendingDecision !== null}
       size="lg"
-      {...dialogTexts(t, rows.length > 1 ? 'approvals.approveMany' : `approvals.${decision}`, { by })}
+      {...dialogTexts(t, rows.length > 1 ? 'approvals.approveMany' : `approvals.${decision}`, {
+        by: requesters,
+      })}
       dangerous={decision === 'approve'}
       onClose={onClose}
       onConfirm={decide}
@@ -253,7 +257,7 @@ const TONES: Record<ApprovalRow['state'], Tone> = {
   ended: 'none',
 };
 
-const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
+const SUBJECT_PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
   draft: '/rules',
   rulesBefore: '/rules',
   mails: '/mails/held',
@@ -339,7 +343,7 @@ function SubjectValue({ name, value }: { name: string; value: string }) {
   if (name === 'from') return formatDateTime(Date.parse(value));
   if (name === 'acts') return t(`guardedAct.${value}`, value);
   if (name === 'protection') return t('contentProtection.turnOff.action');
-  const page = PAGES[name];
+  const page = SUBJECT_PAGES[name];
   if (page) {
     return (
       <TextLink size="sm" underline="always" to={page}>

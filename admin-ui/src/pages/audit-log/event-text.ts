@@ -12,8 +12,8 @@ export const shortenIds = (text: string): string => text.replace(LONG_ID, '$1…
 
 export function actorName(t: TFunction, actor: string): string {
   if (actor === 'cli' || actor === 'system') return t(`log.by.${actor}`);
-  const [, id, maker = ''] = /^token\/(\S+) of (.+)$/.exec(actor) ?? [];
-  if (id) return t('log.by.token', { id, maker: actorName(t, maker) });
+  const [, id, creator = ''] = /^token\/(\S+) of (.+)$/.exec(actor) ?? [];
+  if (id) return t('log.by.token', { id, maker: actorName(t, creator) });
   const [, kind = '', name = actor] = /^(operator|node|partner|sender)\/(.+)$/.exec(actor) ?? [];
   return kind === 'node' || kind === 'partner' || kind === 'sender' ? t(`log.by.${kind}`, { name }) : name;
 }

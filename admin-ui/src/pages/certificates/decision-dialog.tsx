@@ -28,13 +28,14 @@ interface DecisionDialogProps {
 
 export function DecisionDialog({ certificate, decision, onClose }: DecisionDialogProps) {
   const { t } = useTranslation();
-  const form = useForm({ why: 'unspecified' as RevocationReason, publicly: false });
-  const { why, publicly } = form.values;
+  const form = useForm({ revocationReason: 'unspecified' as RevocationReason, publicly: false });
+  const { revocationReason, publicly } = form.values;
   const { id } = certificate;
   const name = certificate.addresses[0] ?? certificate.name;
   const perform = async (reason: string): Promise<void> => {
     if (decision === null) return;
-    if (decision === 'revoke') reportHolds(await api.certificates.revoke.mutate({ id, why, reason }), name);
+    if (decision === 'revoke')
+      reportHolds(await api.certificates.revoke.mutate({ id, why: revocationReason, reason }), name);
     else if (decision === 'renew') await api.certificates.renewKey.mutate({ id, reason });
     else if (decision === 'saveRevocation')
       saveFile(await api.certificates.exportRevocation.mutate({ id, reason }));
@@ -70,7 +71,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       {dialogDecision === 'revoke' && (
         <SelectField
           label={t(`revocation.label${keySuffix}`)}
-          {...form.field('why')}
+          {...form.field('revocationReason')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />
       )}

@@ -133,7 +133,7 @@ function PasswordPrompt({ name, failedPassword, busy, onPassword }: PasswordProm
   );
 }
 
-const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
+const ACCEPTED_EXTENSIONS = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 
 function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
   const { t } = useTranslation();
@@ -158,7 +158,7 @@ function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly Fi
       <IconFileImport size={34} stroke={1.4} aria-hidden />
       <Text fw={600}>{t('import.drop')}</Text>
       <Hint ta="center">{t('import.formats')}</Hint>
-      <FileButton multiple accept={ACCEPTED} onChange={onFiles}>
+      <FileButton multiple accept={ACCEPTED_EXTENSIONS} onChange={onFiles}>
         {(props) => (
           <Button variant="default" {...props} loading={busy} data-autofocus>
             {t('import.choose')}

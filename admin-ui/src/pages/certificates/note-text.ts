@@ -3,7 +3,7 @@ import type { TFunction } from 'i18next';
 import { type ReasonValue, reasonText } from '#ui/api/reasons.ts';
 import english from '../../../../locales/en/admin/key-notes.json' with { type: 'json' };
 
-const SENTENCES = Object.entries(english.keyNote)
+const NOTE_PATTERNS = Object.entries(english.keyNote)
   .toSorted(([, a], [, b]) => b.length - a.length) // A short text may be part of a longer one.
   .map(([name, text]) => {
     const literal = text.replace(/[\\^$.*+?()[\]|]/g, '\\$&');
@@ -19,11 +19,11 @@ const SENTENCES = Object.entries(english.keyNote)
 export const noteText = (
   entry: { note: string; noteCode?: ReasonValue | undefined },
   t: TFunction,
-): string => (entry.noteCode ? reasonText(entry.noteCode, entry.note, t) : savedNoteText(entry.note, t));
+): string => (entry.noteCode ? reasonText(entry.noteCode, entry.note, t) : translateSavedNote(entry.note, t));
 
 /** The saved report of a resumed import has only English notes. Known sentences are recognised, and the others stay as they are. */
-function savedNoteText(note: string, t: TFunction): string {
-  return SENTENCES.reduce(
+function translateSavedNote(note: string, t: TFunction): string {
+  return NOTE_PATTERNS.reduce(
     (text, { name, pattern }) =>
       text.replace(pattern, (...match) => {
         const values: unknown = match.at(-1);

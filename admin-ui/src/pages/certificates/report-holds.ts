@@ -1,4 +1,4 @@
-/** Reports what became of the queued messages that are encrypted to a revoked or distrusted key. */
+/** Reports which queued messages were put on hold because they are encrypted to a revoked or distrusted key. */
 
 import i18next from 'i18next';
 import type { api } from '#ui/api/client.ts';

@@ -1,4 +1,4 @@
-/** Notices that lead to open trust decisions from the pages where an operator looks for them. */
+/** Notices that link to pending trust decisions. */
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -31,11 +31,11 @@ export function PendingNotice() {
   const { t } = useTranslation();
   const can = useCan();
   const enabled = can('certificates.conflicts');
-  const cas = useQuery(
+  const undecidedCas = useQuery(
     trpc.authorities.undecided.queryOptions(undefined, { enabled: enabled && can('authorities.undecided') }),
   );
-  const keys = useQuery(trpc.certificates.conflicts.queryOptions({ pageRows: 1 }, { enabled }));
-  const count = (cas.data?.length ?? 0) + (keys.data?.total ?? 0);
+  const conflicts = useQuery(trpc.certificates.conflicts.queryOptions({ pageRows: 1 }, { enabled }));
+  const count = (undecidedCas.data?.length ?? 0) + (conflicts.data?.total ?? 0);
   return (
     count > 0 && (
       <LinkNotice
@@ -55,21 +55,21 @@ export function OtherPendingNotices() {
   const discovery = useQuery(
     trpc.discovery.state.queryOptions(undefined, { enabled: can('discovery.state') }),
   );
-  const roots = store.data?.roots.filter(({ state }) => state === 'pending').length ?? 0;
-  const domains = discovery.data?.discovered.filter(({ pending }) => pending).length ?? 0;
+  const pendingRootCount = store.data?.roots.filter(({ state }) => state === 'pending').length ?? 0;
+  const pendingDomainCount = discovery.data?.discovered.filter(({ pending }) => pending).length ?? 0;
   return (
     <>
       <ErrorNotice error={store.error ?? discovery.error} />
-      {roots > 0 && (
+      {pendingRootCount > 0 && (
         <LinkNotice
-          text={t('conflicts.roots', { count: roots })}
+          text={t('conflicts.roots', { count: pendingRootCount })}
           to="/certificates/trusted"
           label={t('trustedCas.open')}
         />
       )}
-      {domains > 0 && (
+      {pendingDomainCount > 0 && (
         <LinkNotice
-          text={t('conflicts.domains', { count: domains })}
+          text={t('conflicts.domains', { count: pendingDomainCount })}
           to="/certificates/discovery"
           label={t('conflicts.reviewDomains')}
         />

@@ -40,7 +40,7 @@ export function AddressCard() {
   if (!data) return <LoadFailure title={t('serviceAddress.title')} error={error} />;
   const { name, addresses, gateways } = data;
   const isSet = name !== null || addresses.length > 0;
-  const mayChange = can('serviceAddress.set');
+  const canChange = can('serviceAddress.set');
   const holders = gateways.filter(({ state }) => state?.held.some((address) => addresses.includes(address)));
   const dialogProps = { onClose: () => setDialog(null), onChanged: () => setHasChanged(true) };
   return (
@@ -83,7 +83,7 @@ export function AddressCard() {
             ]}
             rowKey={(row) => row.name}
             rowActions={(row) =>
-              mayChange &&
+              canChange &&
               row.state && (
                 <RowButton
                   aria-label={`${t('serviceAddress.edit')}: ${t('serviceAddress.gateway.title', { name: row.name })}`}
@@ -97,7 +97,7 @@ export function AddressCard() {
         </>
       )}
       <Group gap="xs">
-        {mayChange && (
+        {canChange && (
           <SecondaryButton onClick={() => setDialog('set')}>
             {t(isSet ? 'serviceAddress.change' : 'serviceAddress.set.title')}
           </SecondaryButton>

@@ -24,6 +24,7 @@ import { SwitchoverDialog } from './switchover.tsx';
 import { TokenDialog } from './token-dialog.tsx';
 
 export type ClusterDialog =
+  // `form` creates a cluster, `call-off` cancels a recovery, and `follow` shows a replacement's progress.
   | { readonly kind: 'form' | 'token' | 'recover' | 'call-off' | 'follow' | 'end-replacement' }
   | { readonly kind: 'drain' | 'remove' | 'replace' | 'switchover'; readonly node: string };
 
@@ -186,24 +187,24 @@ function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
 /** Starts a new generation on this gateway after most voters are permanently lost. The operator confirms which members are down. */
 function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): void }) {
   const { t } = useTranslation();
-  const [dead, setDead] = useState<string[]>([]);
+  const [deadNodes, setDeadNodes] = useState<string[]>([]);
   const others = status.members.filter(({ isSelf }) => !isSelf);
   /** An external etcd can lose its data even while all gateways are up. */
   const isExternal = status.external !== '';
-  const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
+  const selfName = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
   const form = useForm({ name: '', password: '', code: '' });
   const policy = useQuery(trpc.approvals.policy.queryOptions());
   const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.recover', { generation: status.generation + 1 })}
-      confirmationText={self}
+      confirmationText={selfName}
       dangerous
-      blocked={dead.length === 0 && !isExternal}
+      blocked={deadNodes.length === 0 && !isExternal}
       onClose={onClose}
       onConfirm={(reason) =>
         api.cluster.recover.mutate({
-          confirmDead: dead,
+          confirmDead: deadNodes,
           ...(needsApproval && { second: form.values }),
           reason,
         })
@@ -215,7 +216,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
         <Notice tone="bad" title={t('cluster.recover.sure')}>
           {t('cluster.recover.sureText')}
         </Notice>
-        <Checkbox.Group label={t('cluster.recover.dead')} value={dead} onChange={setDead}>
+        <Checkbox.Group label={t('cluster.recover.dead')} value={deadNodes} onChange={setDeadNodes}>
           <Stack gap="xs" mt="xs">
             {others.map(({ node, name, site }) => (
               <Checkbox key={node} value={node} label={site === '' ? name : `${name} (${site})`} />
@@ -270,8 +271,8 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   const { name, node, role, alive, isSelf } = member;
   const isOnline = role !== 'witness' && (alive === true || isSelf);
   const shouldDrain = isOnline && !withoutDrain;
-  const voters = members.filter(({ role }) => role === 'voter').length;
-  const canShrinkToPair = role === 'voter' && voters === VOTERS_BEFORE_PAIR;
+  const voterCount = members.filter(({ role }) => role === 'voter').length;
+  const canShrinkToPair = role === 'voter' && voterCount === VOTERS_BEFORE_PAIR;
   const steps = removalSteps(member, { isOnline, shouldDrain, isExternal });
   const remove = async (reason: string): Promise<void> => {
     const result = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });

@@ -102,7 +102,7 @@ function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<M
       <ReasonButton
         button={<SecondaryButton>{t(`${topic}.action`)}</SecondaryButton>}
         {...dialogTexts(t, topic)}
-        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
+        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })}
         onDone={() => invalidate(trpc.keyHome)}
       />
     </Group>

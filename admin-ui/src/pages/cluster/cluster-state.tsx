@@ -21,9 +21,11 @@ export function offlineNames(members: readonly MemberSummary[]): string[] {
   return members.filter(({ alive }) => alive === false).map(({ name }) => name);
 }
 
+/** The badge's tone, and its translation key under `presence`. */
 export function getPresence({ alive, refusal }: MemberSummary): [Tone, string] {
-  const running: [Tone, string] = refusal === null ? ['good', 'there'] : ['warn', 'refusing'];
-  return alive === null ? ['none', 'unknown'] : alive ? running : ['bad', 'away'];
+  if (alive === null) return ['none', 'unknown'];
+  if (!alive) return ['bad', 'away'];
+  return refusal === null ? ['good', 'there'] : ['warn', 'refusing'];
 }
 
 export function PresenceBadge({ member }: { member: MemberSummary }) {

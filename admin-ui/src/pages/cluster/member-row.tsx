@@ -14,7 +14,7 @@ import { Caption } from '#ui/components/text.tsx';
 import { getPresence, PresenceBadge } from './cluster-state.tsx';
 
 export function memberColumns(members: readonly ClusterMember[], t: TFunction): Column<ClusterMember>[] {
-  const twoLines = (first: string, second: string) => (
+  const renderTwoLines = (first: string, second: string) => (
     <>
       {first}
       <Caption>{second}</Caption>
@@ -24,7 +24,7 @@ export function memberColumns(members: readonly ClusterMember[], t: TFunction): 
     {
       label: t('list.name'),
       value: (row) => row.name,
-      render: ({ isSelf, name, node }) => twoLines(isSelf ? t('cluster.here', { name }) : name, node),
+      render: ({ isSelf, name, node }) => renderTwoLines(isSelf ? t('cluster.here', { name }) : name, node),
       fit: 'nowrap',
     },
     { label: t('list.id'), value: (row) => row.node, hidden: true },
@@ -43,7 +43,7 @@ export function memberColumns(members: readonly ClusterMember[], t: TFunction): 
     {
       label: t('list.address'),
       value: (row) => row.peerAddress,
-      render: (row) => twoLines(row.peerAddress, row.site),
+      render: (row) => renderTwoLines(row.peerAddress, row.site),
       fit: 'nowrap',
     },
     { label: t('list.site'), value: (row) => row.site, filter: true, hidden: true },

@@ -58,7 +58,11 @@ interface MembersProps {
 }
 
 /** Only the loss of quorum justifies continuing without the other members. */
-const RECOVERABLE: readonly ClusterStatus['condition'][] = ['no-majority', 'cut-off', 'pair-apart'];
+const RECOVERABLE_CONDITIONS: readonly ClusterStatus['condition'][] = [
+  'no-majority',
+  'cut-off',
+  'pair-apart',
+];
 
 export function Members({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
@@ -135,7 +139,7 @@ function Recovery({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { condition, external, writable, mayCallOff: canCancelRecovery } = status;
-  const isRecoverable = RECOVERABLE.includes(condition) || (external !== '' && !writable);
+  const isRecoverable = RECOVERABLE_CONDITIONS.includes(condition) || (external !== '' && !writable);
   if (!can('cluster.recover') || !(isRecoverable || canCancelRecovery)) return null;
   return (
     <Group>

@@ -176,7 +176,9 @@ function Plan({ plan }: { plan: UpgradePlan }) {
       {gatewayPlans.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
       {obstacles.length > 0 && (
         <Notice tone="warn" title={t('upgrade.obstacles')}>
-          <StepList steps={obstacles.map((english, index) => reasonText(obstacleCodes[index], english, t))} />
+          <StepList
+            steps={obstacles.map((fallbackText, index) => reasonText(obstacleCodes[index], fallbackText, t))}
+          />
         </Notice>
       )}
     </>

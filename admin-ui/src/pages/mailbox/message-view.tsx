@@ -124,7 +124,7 @@ function PdfPassword({
   );
 }
 
-const ENCRYPTION: Record<MailboxMessage['reading']['encryption'], Tone> = {
+const ENCRYPTION_TONES: Record<MailboxMessage['reading']['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'calm',
   none: 'none',
@@ -145,7 +145,7 @@ function RecipientView({ message }: { message: MailboxMessage }) {
           {isProtected && (
             <Stack gap={4}>
               {!isCoverText && (
-                <StatusBadge tone={ENCRYPTION[reading.encryption]}>
+                <StatusBadge tone={ENCRYPTION_TONES[reading.encryption]}>
                   {t(`verdict.encryption.${reading.encryption}`)}
                 </StatusBadge>
               )}

@@ -118,7 +118,9 @@ export function useMessageActions() {
   return {
     dialog,
     running: start.isPending ? start.variables : null,
-    start: (request: ActionRequest): void => void (start.isPending || start.mutate(request)),
+    start(request: ActionRequest): void {
+      if (!start.isPending) start.mutate(request);
+    },
   };
 }
 

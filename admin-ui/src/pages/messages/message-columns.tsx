@@ -37,7 +37,7 @@ export interface TrackedMessage extends Pick<MessageRow, 'direction' | 'encrypti
   readonly rejection?: RejectionRow;
 }
 
-export const trackedRejection = (rejection: RejectionRow, t: TFunction): TrackedMessage => ({
+export const toTrackedRejection = (rejection: RejectionRow, t: TFunction): TrackedMessage => ({
   ...rejection,
   direction: rejection.zone && (rejection.zone === 'inside' ? 'outbound' : 'inbound'),
   encryption: [],
@@ -48,7 +48,7 @@ export const trackedRejection = (rejection: RejectionRow, t: TFunction): Tracked
 });
 
 /** The accepted and the rejected messages of a page, in one list. */
-export function trackedMessages(
+export function toTrackedMessages(
   { rows, rejections = [] }: MessagePage,
   t: TFunction,
   isOldestFirst = false,
@@ -62,7 +62,7 @@ export function trackedMessages(
     gateway: describeGateway(row, t).join(', '),
   }));
   const sign = isOldestFirst ? 1 : -1;
-  return [...accepted, ...rejections.map((rejection) => trackedRejection(rejection, t))].sort(
+  return [...accepted, ...rejections.map((rejection) => toTrackedRejection(rejection, t))].sort(
     (a, b) => sign * (a.atMs - b.atMs),
   );
 }
@@ -100,7 +100,7 @@ export function renderExactTime(atMs: number) {
 }
 
 /** For example `1/3`. Empty if it applies to all. */
-const shareText = (count: number, total: number): string =>
+const formatShare = (count: number, total: number): string =>
   count > 0 && count < total ? `${formatNumber(count)}/${formatNumber(total)}` : '';
 
 const renderShare = (text: string, t: TFunction) =>
@@ -120,7 +120,11 @@ function summariseProtection({ encryption }: TrackedMessage, t: TFunction) {
   const label = isEncrypted
     ? encryption.map(({ method }) => t(`tracking.encryption.${method}`)).join(', ')
     : t(`tracking.encryption.${unencrypted[0]?.method === 'partly' ? 'partly' : 'unencrypted'}`);
-  return { isEncrypted, label, share: shareText(countRecipients(unencrypted), countRecipients(encryption)) };
+  return {
+    isEncrypted,
+    label,
+    share: formatShare(countRecipients(unencrypted), countRecipients(encryption)),
+  };
 }
 
 /** A notice has no protection, so that column says what it is. */
@@ -131,7 +135,7 @@ const protectionDetails = ({ accepted }: TrackedMessage, t: TFunction): string =
   accepted ? describeProtection(accepted, t).join(', ') : '';
 
 const statusShare = ({ status, outcomes = [] }: TrackedMessage): string =>
-  shareText(outcomes.filter((outcome) => outcome.status === status).length, outcomes.length);
+  formatShare(outcomes.filter((outcome) => outcome.status === status).length, outcomes.length);
 
 const isRejected = (status: TrackedMessage['status']) =>
   status === 'rejected' || status === 'rejected-for-now';

@@ -36,7 +36,8 @@ export const oneOf = <Choice extends string>(choices: readonly Choice[], value: 
 export function parseTime(text: string | undefined): number | undefined {
   if (!text) return undefined;
   const hasOffset = /T.*(?:Z|[+-]\d\d:\d\d)$/.test(text);
-  const atMs = /^\d{1,14}$/.test(text) ? Number(text) : hasOffset ? Date.parse(text) : fromWallTime(text);
+  const parseDate = hasOffset ? Date.parse : fromWallTime;
+  const atMs = /^\d{1,14}$/.test(text) ? Number(text) : parseDate(text);
   return atMs >= 0 ? atMs : undefined;
 }
 

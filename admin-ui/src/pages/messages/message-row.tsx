@@ -23,14 +23,14 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
     : protections.map((protection) => t(`protection.${protection}`, protection));
 }
 
-/** For example, “deleted by olga: sent by accident”. `act` is the translated name of the action. */
+/** For example, “deleted by olga: sent by accident”. `actionLabel` is already translated. */
 export function describeManualAction(
-  act: string,
+  actionLabel: string,
   { by, reason }: Record<'by' | 'reason', string>,
   t: TFunction,
 ): string {
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
-  return t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act, name, reason });
+  return t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: actionLabel, name, reason });
 }
 
 interface UnreachableNoticeProps {

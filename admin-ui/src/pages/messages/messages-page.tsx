@@ -60,7 +60,7 @@ export function MessagesPage() {
 }
 
 /** Returns an empty string while loading. A trailing `+` means that a gateway did not respond. */
-function countText({
+function formatCount({
   data,
   isError,
 }: UseQueryResult<{ total: number; silent: readonly string[] }, unknown>): string {
@@ -85,11 +85,11 @@ function ViewSwitch({ view }: { view: View }) {
     ...polling('mails.flow'),
     select: ({ rows, silent }) => ({ total: rows.reduce((sum, { refused }) => sum + refused, 0), silent }),
   });
-  const rejected = countText(flow);
+  const rejected = formatCount(flow);
   const counts = {
     all: '',
-    quarantine: countText(quarantine),
-    queue: countText(queue),
+    quarantine: formatCount(quarantine),
+    queue: formatCount(queue),
     rejected: rejected && t('tracking.perDay', { number: rejected }),
   };
   const availableViews = VIEWS.filter((name) => can(VIEW_PROCEDURES[name]));

@@ -10,7 +10,7 @@ type Summary = Pick<TrackedMessage, 'direction' | 'encryption' | 'rules'> & {
 };
 
 /** For a message whose trace has expired. */
-const UNKNOWN: Summary = { direction: null, encryption: [], rules: [], isQuarantined: false };
+const UNKNOWN_SUMMARY: Summary = { direction: null, encryption: [], rules: [], isQuarantined: false };
 
 /** `ids` are queue or quarantine IDs. If the traces cannot be read, the lists must still be usable, so those columns stay empty. */
 export async function fetchSummaries(ids: readonly string[]): Promise<(id: string) => Summary> {
@@ -21,5 +21,5 @@ export async function fetchSummaries(ids: readonly string[]): Promise<(id: strin
       .catch(() => []);
     for (const { id, ...summary } of batch) summaries.set(id, summary);
   }
-  return (id) => summaries.get(id) ?? UNKNOWN;
+  return (id) => summaries.get(id) ?? UNKNOWN_SUMMARY;
 }

@@ -63,12 +63,12 @@ export function QuarantineView() {
     );
     return { ...list, rows, gaps: gatewayGaps(list, t) };
   });
-  const common = messageColumns(t, pages.query.data?.rows);
+  const commonColumns = messageColumns(t, pages.query.data?.rows);
   const columns: Column<Row>[] = [
-    { ...common.time, order: 'heldAtMs' },
-    common.direction,
-    { ...common.sender, order: 'sender' },
-    { ...common.recipient, order: 'recipients' },
+    { ...commonColumns.time, order: 'heldAtMs' },
+    commonColumns.direction,
+    { ...commonColumns.sender, order: 'sender' },
+    { ...commonColumns.recipient, order: 'recipients' },
     {
       label: t('held.why'),
       value({ finding, findingCode, rule: name, reason }) {
@@ -79,8 +79,8 @@ export function QuarantineView() {
       fit: 'truncate',
       width: '30%',
     },
-    common.id,
-    common.gateway,
+    commonColumns.id,
+    commonColumns.gateway,
   ];
   const countByKind = (target: string): number =>
     pages.query.data?.kinds.find((entry) => entry.kind === target)?.mails ?? 0;

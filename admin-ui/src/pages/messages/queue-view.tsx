@@ -36,7 +36,7 @@ function queueStatus(row: QueuedRow, isQuarantined: boolean): Row['status'] {
 
 const availableActions = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
 
-const targetFinder = (rows: readonly Row[]) => (action: MessageAction) => {
+const createTargetFinder = (rows: readonly Row[]) => (action: MessageAction) => {
   const queued = rows.filter((row) => availableActions(row).includes(action));
   return { queued, skipped: rows.length - queued.length };
 };
@@ -66,20 +66,20 @@ export function QueueView() {
     const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
     return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
   });
-  const common = messageColumns(t);
+  const commonColumns = messageColumns(t);
   const columns: Column<Row>[] = [
-    { ...common.time, order: 'queuedAtMs' },
-    { ...common.direction, hidden: true },
-    { ...common.sender, order: 'sender' },
-    { ...common.recipient, order: 'recipients' },
-    common.protection,
-    { ...common.status, hidden: true },
+    { ...commonColumns.time, order: 'queuedAtMs' },
+    { ...commonColumns.direction, hidden: true },
+    { ...commonColumns.sender, order: 'sender' },
+    { ...commonColumns.recipient, order: 'recipients' },
+    commonColumns.protection,
+    { ...commonColumns.status, hidden: true },
     { label: t('queue.attempts'), value: (row) => row.attempts, order: 'attempts', fit: 'number' },
     {
       label: t('queue.nextRetry'),
       value: (row) => row.nextAttemptMs,
       render: (row) =>
-        row.nextAttemptMs === null ? common.status.render?.(row) : renderExactTime(row.nextAttemptMs),
+        row.nextAttemptMs === null ? commonColumns.status.render?.(row) : renderExactTime(row.nextAttemptMs),
       order: 'nextAttemptMs',
       isTime: true,
     },
@@ -91,9 +91,9 @@ export function QueueView() {
       fit: 'truncate',
       width: '22%',
     },
-    { ...common.rule, hidden: true },
-    common.id,
-    common.gateway,
+    { ...commonColumns.rule, hidden: true },
+    commonColumns.id,
+    commonColumns.gateway,
   ];
   const isByDomain = group === 'domain';
   const empty = isFiltered ? (
@@ -150,7 +150,7 @@ export function QueueView() {
                   actions={actions}
                   label={describeRow(row, t)}
                   available={availableActions(row)}
-                  target={{ id: row.queueId, find: targetFinder([row]) }}
+                  target={{ id: row.queueId, find: createTargetFinder([row]) }}
                 />
               ),
               bulkActions: (rows: readonly Row[], clear: () => void) => (
@@ -159,7 +159,7 @@ export function QueueView() {
                   available={ACTIONS.filter((action) =>
                     rows.some((row) => availableActions(row).includes(action)),
                   )}
-                  target={{ id: '', find: targetFinder(rows), onDone: clear }}
+                  target={{ id: '', find: createTargetFinder(rows), onDone: clear }}
                 />
               ),
             })}

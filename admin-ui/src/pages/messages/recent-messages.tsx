@@ -7,7 +7,7 @@ import { TextLink } from '#ui/components/links.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { Table } from '#ui/components/table.tsx';
 import { Hint } from '#ui/components/text.tsx';
-import { describeRow, messageColumns, trackedMessages } from './message-columns.tsx';
+import { describeRow, messageColumns, toTrackedMessages } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
 
 const REFRESH_MS = 10_000;
@@ -32,7 +32,7 @@ export function RecentMessages({ search: address, rows: limit = 10 }: RecentMess
   return (
     <QueryResult query={query}>
       {(page) => {
-        const rows = trackedMessages(page, t);
+        const rows = toTrackedMessages(page, t);
         return (
           <>
             <UnreachableNotice unreachable={page.silent} />

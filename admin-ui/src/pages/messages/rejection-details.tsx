@@ -10,7 +10,7 @@ import { TextLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { DataListEntry } from '#ui/components/text.tsx';
-import { senderLabel, trackedRejection } from './message-columns.tsx';
+import { senderLabel, toTrackedRejection } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
 
 export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.[0-9a-f]{12}$/.test(id);
@@ -39,7 +39,7 @@ export function RejectionDetails({ id }: { id: string }) {
 function RejectionProperties({ rejection }: { rejection: RejectionRow }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { status, gateway } = trackedRejection(rejection, t);
+  const { status, gateway } = toTrackedRejection(rejection, t);
   const { atMs, recipients, reply, peer, helo, listener, rule } = rejection;
   const properties = [
     [t('list.sender'), senderLabel(rejection, t)],

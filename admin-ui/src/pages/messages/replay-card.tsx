@@ -49,8 +49,8 @@ function ReplayResult({ replay: { recipients, missing, silent: unreachable } }: 
             </StatusBadge>
           </Group>
           <BodyText>{resultText(result, t)}</BodyText>
-          {result.differences.map(({ what, before, now }) => (
-            <Notice key={`${what} ${now}`} tone="bad" title={t(`replay.what.${what}`)}>
+          {result.differences.map(({ what: field, before, now }) => (
+            <Notice key={`${field} ${now}`} tone="bad" title={t(`replay.what.${field}`)}>
               <BodyText>{t('replay.before', { value: before })}</BodyText>
               <BodyText>{t('replay.now', { value: now })}</BodyText>
             </Notice>

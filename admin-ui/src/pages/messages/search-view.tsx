@@ -14,7 +14,7 @@ import { EmptyList, Surface } from '#ui/components/layout.tsx';
 import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
-import { describeRow, messageColumns, type TrackedMessage, trackedMessages } from './message-columns.tsx';
+import { describeRow, messageColumns, type TrackedMessage, toTrackedMessages } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, oneOf, parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
 import { findWaiting, type MessageAction } from './waiting-messages.ts';
@@ -132,7 +132,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
     [...trpc.mails.list.pathKey(), request, isSorted],
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
-      const rows = trackedMessages(page, t, isOldestFirst);
+      const rows = toTrackedMessages(page, t, isOldestFirst);
       const gaps = unreachableGaps(page, t);
       if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
         const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
@@ -146,18 +146,20 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   const columns = buildColumns(isRejectedOnly, t, pages.query.data?.rows);
   const canUseQueue = can('queue.actOnQueued');
   const availableActions = ({ status: overall, outcomes = [] }: TrackedMessage): MessageAction[] => {
-    const has = (...statuses: string[]): boolean =>
+    const hasStatus = (...statuses: string[]): boolean =>
       [overall, ...outcomes.map((outcome) => outcome.status)].some((candidate) =>
         statuses.includes(candidate),
       );
     const available = [
-      ...(has('quarantined') && can('queue.actOnHeld') ? (['release', 'bounce', 'delete'] as const) : []),
-      ...(has('on-hold') && canUseQueue ? queueActions(true) : []),
-      ...(has('queued', 'deferred') && canUseQueue ? queueActions(false) : []),
+      ...(hasStatus('quarantined') && can('queue.actOnHeld')
+        ? (['release', 'bounce', 'delete'] as const)
+        : []),
+      ...(hasStatus('on-hold') && canUseQueue ? queueActions(true) : []),
+      ...(hasStatus('queued', 'deferred') && canUseQueue ? queueActions(false) : []),
     ];
     return ACTIONS.filter((action) => available.includes(action));
   };
-  const targetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
+  const createTargetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
     const ids = rows.filter((row) => availableActions(row).includes(action)).map(({ id }) => id);
     const found = await findWaiting(action, ids, canUseQueue);
     return { ...found, skipped: found.skipped + rows.length - ids.length };
@@ -248,7 +250,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
               actions={actions}
               label={describeRow(row, t)}
               available={availableActions(row)}
-              target={{ id: row.id, find: targetFinder([row]) }}
+              target={{ id: row.id, find: createTargetFinder([row]) }}
             />
           ),
           bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
@@ -257,7 +259,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
               available={ACTIONS.filter((action) =>
                 rows.some((row) => availableActions(row).includes(action)),
               )}
-              target={{ id: '', find: targetFinder(rows), onDone: clear }}
+              target={{ id: '', find: createTargetFinder(rows), onDone: clear }}
             />
           ),
         })}

@@ -27,8 +27,8 @@ export function TimelineCard({ message }: { message: MessageTrace }) {
 
 function TimelineItem({ entry, showRecipients }: { entry: TimelineEntry; showRecipients: boolean }) {
   const { t } = useTranslation();
-  const { what, atMs, afterMs, recipients, host, answer: reply, by } = entry;
-  const event = t(`moment.${what}`);
+  const { what: kind, atMs, afterMs, recipients, host, answer: reply, by } = entry;
+  const event = t(`moment.${kind}`);
   const label = entry.notice ? `${t(`neededNotice.purpose.${entry.notice}`)}: ${event}` : event;
   const title = by === '' ? label : describeManualAction(label, entry, t);
   const detail = [host, failureText(reply, t)].filter((text) => text !== '').join(' · ');
@@ -39,7 +39,7 @@ function TimelineItem({ entry, showRecipients }: { entry: TimelineEntry; showRec
         {formatDateTime(atMs)}
         {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}
       </Caption>
-      {what !== 'received' && showRecipients && <LongText>{recipients.join(', ')}</LongText>}
+      {kind !== 'received' && showRecipients && <LongText>{recipients.join(', ')}</LongText>}
       {detail !== '' && <MonoText>{detail}</MonoText>}
     </li>
   );

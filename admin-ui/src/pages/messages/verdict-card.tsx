@@ -10,7 +10,7 @@ import { Card, Surface } from '#ui/components/layout.tsx';
 import { LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { SignatureBadge } from './signature-badge.tsx';
 
-const ENCRYPTION: Record<Verdict['encryption'], Tone> = {
+const ENCRYPTION_TONES: Record<Verdict['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'warn',
   none: 'none',
@@ -30,7 +30,7 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
   if (verdict.signature === 'none' && verdict.encryption === 'none') return null;
   return (
     <Card title={t('verdict.title')} gap="xs">
-      <StatusBadge tone={ENCRYPTION[verdict.encryption]}>
+      <StatusBadge tone={ENCRYPTION_TONES[verdict.encryption]}>
         {t(`verdict.encryption.${verdict.encryption}`)}
       </StatusBadge>
       <SignatureBadge verdict={verdict} />

@@ -125,11 +125,11 @@ function reportResults(action: MessageAction, results: Results, t: TFunction): v
   const intended = action === 'bounce' ? 'bounced' : 'queued';
   const problems = results.flatMap(({ problem, outcome }) => {
     if (problem !== null || !outcome || outcome.end === intended) return problem ?? [];
-    const { end: finalState, rule, why } = outcome;
+    const { end: finalState, rule, why: reason } = outcome;
     const cause =
-      why === '' || (finalState === 'quarantined' && rule !== null && !FINDINGS.has(rule))
+      reason === '' || (finalState === 'quarantined' && rule !== null && !FINDINGS.has(rule))
         ? t('held.outcome.rule', { rule })
-        : failureText(why, t);
+        : failureText(reason, t);
     return t(`held.outcome.${finalState}`, { cause });
   });
   const done = results.length - problems.length;

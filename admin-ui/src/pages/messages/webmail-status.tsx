@@ -21,7 +21,7 @@ interface WebmailStatusProps {
   readonly marks: NonNullable<RecipientTrace['mailbox']>;
 }
 
-const REMOVED = ['ended', 'taken-back', 'was-gone', 'withdrawn'];
+const REMOVAL_EVENTS = ['ended', 'taken-back', 'was-gone', 'withdrawn'];
 
 export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
   const { t } = useTranslation();
@@ -31,7 +31,7 @@ export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps)
   const events = marks.filter(({ act }) => act !== 'expiry-set');
   const last = events.at(-1);
   const untilMs = marks.findLast(({ act }) => act === 'expiry-set')?.untilMs;
-  const isRemoved = events.some(({ act }) => REMOVED.includes(act));
+  const isRemoved = events.some(({ act }) => REMOVAL_EVENTS.includes(act));
   const removal = events.every(({ act }) => act === 'announced') ? 'recall' : 'withdraw';
   const dialogProps = (name: NonNullable<typeof dialog>, topic: string) => ({
     ...dialogTexts(t, topic, { recipient }),

@@ -49,14 +49,8 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
       setNewPassword({ id, ...(await api.operators.resetPassword.mutate({ id, reason })) });
     }
   };
-  const textKey =
-    change === null
-      ? 'roles'
-      : change.kind === 'enabled'
-        ? change.operator.enabled
-          ? 'disable'
-          : 'enable'
-        : change.kind;
+  const toggleKey = change?.operator.enabled ? 'disable' : 'enable';
+  const textKey = change?.kind === 'enabled' ? toggleKey : (change?.kind ?? 'roles');
   return (
     <>
       <ReasonDialog

@@ -26,7 +26,7 @@ import { permissionText } from './roles.ts';
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
   [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
 
-const isExpired = ({ passwordExpiresAtMs = Infinity }: { passwordExpiresAtMs?: number }): boolean =>
+const isPasswordExpired = ({ passwordExpiresAtMs = Infinity }: { passwordExpiresAtMs?: number }): boolean =>
   passwordExpiresAtMs <= Date.now();
 
 export function OperatorsPage() {
@@ -69,11 +69,11 @@ export function OperatorsPage() {
                   t(
                     !row.enabled
                       ? 'operators.disabled'
-                      : isExpired(row)
+                      : isPasswordExpired(row)
                         ? 'operators.passwordExpired'
                         : 'operators.enabled',
                   ),
-                (row) => (!row.enabled ? 'none' : isExpired(row) ? 'warn' : 'good'),
+                (row) => (!row.enabled ? 'none' : isPasswordExpired(row) ? 'warn' : 'good'),
               ),
             ]}
             rowKey={(row) => row.id}

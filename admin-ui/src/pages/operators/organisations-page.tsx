@@ -36,7 +36,11 @@ export function OrganisationsPage() {
   const foreignDomains = (name: string): string[] =>
     query.data?.flatMap((row) => (row.name === name ? [] : row.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
-  const renderButton = (action: PendingAction['action'], name: string, applies: boolean): RowButtonSpec => ({
+  const createButtonSpec = (
+    action: PendingAction['action'],
+    name: string,
+    applies: boolean,
+  ): RowButtonSpec => ({
     label: t(`organisations.${action}.action`),
     shown: applies && can(`organisations.${action}`),
     dangerous: action === 'remove',
@@ -44,14 +48,14 @@ export function OrganisationsPage() {
   });
   const names = query.data?.map(({ name }) => name) ?? [];
   const rowButtons = ({ name, needsIsolation }: Organisation): RowButtonSpec[] => [
-    renderButton('giveDomain', name, foreignDomains(name).length > 0),
+    createButtonSpec('giveDomain', name, foreignDomains(name).length > 0),
     {
       label: t('organisations.assignList.action'),
       shown: names.length > 1 && can('organisations.assignList'),
       dialog: (close) => <AssignListDialog owner={name} organisations={names} onClose={close} />,
     },
-    renderButton('isolate', name, needsIsolation),
-    renderButton('remove', name, name !== 'first'),
+    createButtonSpec('isolate', name, needsIsolation),
+    createButtonSpec('remove', name, name !== 'first'),
   ];
   const addButton = (
     <AddButton onClick={() => setPending({ action: 'add', name: '' })}>

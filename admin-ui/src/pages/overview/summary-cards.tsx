@@ -76,11 +76,11 @@ export function ExpiringCard() {
           rows.length === 0 ? (
             <BodyText>{t('overview.nothingEnds')}</BodyText>
           ) : (
-            rows.map(({ what, id, name, endsAtMs }) => (
-              <Group key={`${what} ${id} ${name}`} justify="space-between" wrap="nowrap" align="flex-start">
+            rows.map(({ what: kind, id, name, endsAtMs }) => (
+              <Group key={`${kind} ${id} ${name}`} justify="space-between" wrap="nowrap" align="flex-start">
                 <div>
                   <LongText>{name}</LongText>
-                  <Caption>{t(`ending.what.${what}.name`)}</Caption>
+                  <Caption>{t(`ending.what.${kind}.name`)}</Caption>
                 </div>
                 <StatusBadge tone={endsAtMs < Date.now() ? 'bad' : 'warn'}>
                   <Time atMs={endsAtMs} dateOnly />

@@ -60,7 +60,7 @@ export function PairsTable({ address }: { address?: string }) {
           )
         }
       />
-      <ActionDialog chosen={selection} onClose={() => setSelection(null)} />
+      <ActionDialog selection={selection} onClose={() => setSelection(null)} />
       <RevealPasswordDialog
         row={selection?.action === 'show' ? selection.row : null}
         onClose={() => setSelection(null)}
@@ -70,11 +70,11 @@ export function PairsTable({ address }: { address?: string }) {
 }
 
 interface ActionDialogProps {
-  readonly chosen: { readonly row: PdfPairRow; readonly action: PairAction } | null;
+  readonly selection: { readonly row: PdfPairRow; readonly action: PairAction } | null;
   onClose(): void;
 }
 
-function ActionDialog({ chosen: selection, onClose }: ActionDialogProps) {
+function ActionDialog({ selection, onClose }: ActionDialogProps) {
   const { t } = useTranslation();
   const action = selection?.action ?? 'reset';
   const { sender = '', recipient = '' } = selection?.row ?? {};
@@ -153,10 +153,10 @@ function pairColumns(t: TFunction): Column<PdfPairRow>[] {
 function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const resendable = row.state === 'in-force' && row.sender !== '*' && row.origin !== 'chosen';
+  const canResend = row.state === 'in-force' && row.sender !== '*' && row.origin !== 'chosen';
   const items = [
     { action: 'show', icon: IconEye, visible: can('pdf.show') && row.passwords > 0 },
-    { action: 'resend', icon: IconBell, visible: can('pdf.resendNotice') && resendable },
+    { action: 'resend', icon: IconBell, visible: can('pdf.resendNotice') && canResend },
     { action: 'reset', icon: IconRefresh, visible: can('pdf.reset') && row.passwords > 0, dangerous: true },
     { action: 'unlock', icon: IconLockOpen, visible: can('pdf.unlock') && row.lockedUntilMs !== null },
   ] as const;
@@ -174,18 +174,18 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
 /** Reveals the current or an earlier password after asking for a reason, which is recorded. */
 function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
   const { t } = useTranslation();
-  const [number, setNumber] = useState('');
+  const [passwordNumber, setPasswordNumber] = useState('');
   const [password, setPassword] = useState<string | null>(null);
   const { sender = '', recipient = '' } = row ?? {};
   const query = useQuery(trpc.pdf.pair.queryOptions({ sender, recipient }, { enabled: row !== null }));
   const history = query.data?.history ?? [];
-  const selectedNumber = number === '' ? String(history[0]?.number ?? '') : number;
+  const selectedNumber = passwordNumber === '' ? String(history[0]?.number ?? '') : passwordNumber;
   const show = async (reason: string): Promise<void> => {
     const revealed = await api.pdf.show.mutate({ sender, recipient, number: Number(selectedNumber), reason });
     setPassword(revealed.password);
   };
   const close = (): void => {
-    setNumber('');
+    setPasswordNumber('');
     setPassword(null);
     onClose();
   };
@@ -208,7 +208,7 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
         <SelectField
           label={t('pdf.which')}
           value={selectedNumber}
-          onChange={setNumber}
+          onChange={setPasswordNumber}
           data={history.map((entry, index) => ({
             value: String(entry.number),
             label: `${t(index === 0 && entry.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(entry.sinceMs)}`,

@@ -43,7 +43,7 @@ interface DiffLine {
   readonly text: string;
 }
 
-/** Bounds the running time. With more edits than this, everything between the common ends is reported as replaced. */
+/** Bounds the running time. With more edits than this, everything between the common prefix and suffix is reported as replaced. */
 const EDITS_MAX = 4000;
 
 const splitLines = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));

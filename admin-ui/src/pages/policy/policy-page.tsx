@@ -36,7 +36,7 @@ import {
   UndoButton,
 } from './publishing.tsx';
 import { RuleChanges } from './rule-changes.tsx';
-import { linkedRule, RuleTable } from './rule-table.tsx';
+import { getLinkedRule, RuleTable } from './rule-table.tsx';
 import './policy.css';
 
 const route = getRouteApi('/rules');
@@ -117,14 +117,14 @@ function RuleSetView({ state }: { state: PolicyState }) {
   const { tabs, tab, select } = useTab(draft, hasChanges);
   // Read-only operators, past views and links from a message start on the published rules.
   const [prefersDraft, setPrefersDraft] = useState(
-    () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && linkedRule()),
+    () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && getLinkedRule()),
   );
   const [action, setAction] = useState<DraftAction | null>(null);
   const isDraftShown = hasChanges && (prefersDraft || draft.source !== undefined);
-  const working = isDraftShown || !hasChanges ? draft : null;
-  const editable = working?.isEditable ? working : null;
+  const workingDraft = isDraftShown || !hasChanges ? draft : null;
+  const editableDraft = workingDraft?.isEditable ? workingDraft : null;
   const saved = (isDraftShown && state.draft) || state.published;
-  const ruleSet = working?.ruleSet ?? saved?.book ?? NO_RULES;
+  const ruleSet = workingDraft?.ruleSet ?? saved?.book ?? NO_RULES;
   const startAction = (name: DraftAction['name']): void => {
     if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
     else
@@ -154,8 +154,10 @@ function RuleSetView({ state }: { state: PolicyState }) {
         </Tabs.List>
         {['rules', 'settings', 'yaml'].includes(tab) && (hasChanges || draft.isEditable) && (
           <Group gap="sm" mih={40}>
-            {editable && tab === 'rules' && <AddRuleMenu onAdd={editing.add} />}
-            {editable && tab === 'rules' && !editing.open && <AddContentTemplate draft={editable} />}
+            {editableDraft && tab === 'rules' && <AddRuleMenu onAdd={editing.add} />}
+            {editableDraft && tab === 'rules' && !editing.open && (
+              <AddContentTemplate draft={editableDraft} />
+            )}
             {!state.draft?.schedule && !draft.isEdited && <UndoButton state={state} />}
             {hasChanges && (
               <SegmentedControl
@@ -179,14 +181,14 @@ function RuleSetView({ state }: { state: PolicyState }) {
           <Stack gap="sm">
             {state.isCommon && !isDraftShown && <Notice tone="calm" title={t('organisation.usesCommon')} />}
             <WeakCiphersNotice ruleSet={ruleSet} />
-            {saved && !working?.isEdited && <RuleSetNotes ruleSet={saved} />}
-            {saved?.lacksConversationRule && !working?.isEdited && (
-              <MissingConversationRule draft={editable} />
+            {saved && !workingDraft?.isEdited && <RuleSetNotes ruleSet={saved} />}
+            {saved?.lacksConversationRule && !workingDraft?.isEdited && (
+              <MissingConversationRule draft={editableDraft} />
             )}
             <RuleTable
               state={state}
               rules={ruleSet.rules}
-              draft={editable}
+              draft={editableDraft}
               openIndex={editing.open?.index}
               onOpen={editing.edit}
             />
@@ -195,10 +197,10 @@ function RuleSetView({ state }: { state: PolicyState }) {
           </Stack>
         </Tabs.Panel>
         <Tabs.Panel value="settings">
-          <SettingsTab ruleSet={ruleSet} draft={editable} />
+          <SettingsTab ruleSet={ruleSet} draft={editableDraft} />
         </Tabs.Panel>
         <Tabs.Panel value="yaml">
-          <SourceTab saved={saved?.source ?? ''} draft={working} />
+          <SourceTab saved={saved?.source ?? ''} draft={workingDraft} />
         </Tabs.Panel>
         {hasChanges && (
           <Tabs.Panel value="changes">

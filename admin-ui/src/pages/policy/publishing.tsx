@@ -36,14 +36,14 @@ interface DraftProps {
   readonly draft: Draft;
 }
 
-/** Says what is unsaved or unpublished, and offers the next steps. */
+/** Shows whether there are unsaved or unpublished changes, and offers the next steps. */
 export function DraftNotice({
   state,
   draft,
   onAction,
 }: DraftProps & { onAction(name: DraftAction['name']): void }) {
   const { t } = useTranslation();
-  const mayPublish = useCan()('policy.publish');
+  const canPublish = useCan()('policy.publish');
   const saved = state.draft;
   const renderButton = (name: DraftAction['name']) => (
     <Button
@@ -83,14 +83,14 @@ export function DraftNotice({
       <Stack gap="xs">
         <span>{draft.isEdited ? t('rules.unsavedText') : savedBy}</span>
         <Group gap="sm">
-          {mayPublish && renderButton('publish')}
+          {canPublish && renderButton('publish')}
           {draft.isEdited && (
             <SecondaryButton size="xs" disabled={draft.save.isPending} onClick={save}>
               {t('rules.save')}
             </SecondaryButton>
           )}
-          {mayPublish && renderButton(schedule ? 'unschedule' : 'schedule')}
-          {draft.isEdited ? renderButton('discardEdits') : mayPublish && renderButton('discard')}
+          {canPublish && renderButton(schedule ? 'unschedule' : 'schedule')}
+          {draft.isEdited ? renderButton('discardEdits') : canPublish && renderButton('discard')}
         </Group>
       </Stack>
     </Notice>

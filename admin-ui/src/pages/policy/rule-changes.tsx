@@ -29,7 +29,7 @@ interface RuleChange {
   readonly old?: Rule | undefined;
 }
 
-function ruleChanges(before: readonly Rule[], after: readonly Rule[]): RuleChange[] {
+function diffRules(before: readonly Rule[], after: readonly Rule[]): RuleChange[] {
   const oldRules = new Map(before.map((rule) => [rule.name, rule]));
   const names = new Set(after.map(({ name }) => name));
   const order = diffArrays(
@@ -91,7 +91,7 @@ function describeSettings(ruleSet: RuleSet, t: TFunction): Map<string, readonly 
   ]);
 }
 
-function settingChanges(before: RuleSet, after: RuleSet, t: TFunction) {
+function diffSettings(before: RuleSet, after: RuleSet, t: TFunction) {
   const oldSettings = describeSettings(before, t);
   const newSettings = describeSettings(after, t);
   const difference = (values: readonly string[] = [], others: readonly string[] = []): string[] => [
@@ -111,8 +111,8 @@ function settingChanges(before: RuleSet, after: RuleSet, t: TFunction) {
 
 export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet }) {
   const { t } = useTranslation();
-  const rules = ruleChanges(before.rules, after.rules);
-  const settings = settingChanges(before, after, t);
+  const rules = diffRules(before.rules, after.rules);
+  const settings = diffSettings(before, after, t);
   if (rules.length + settings.length === 0) return <Hint>{t('ruleChanges.none')}</Hint>;
   const overflowNote = (items: readonly unknown[], max: number): string | false =>
     items.length > max && t('directory.more', { count: items.length - max });

@@ -54,7 +54,7 @@ function toRows(rules: readonly Rule[]): Row[] {
 }
 
 /** The rule that a message trace links to. */
-export function linkedRule(): string | undefined {
+export function getLinkedRule(): string | undefined {
   if (!location.hash.startsWith('#rule')) return undefined;
   try {
     return decodeURIComponent(location.hash).slice('#rule:'.length);
@@ -77,10 +77,10 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
   const kinds = useConditionKinds();
   const scope = usePolicyScope();
   const hits = useHits(state);
-  const [linked] = useState(linkedRule);
+  const [linked] = useState(getLinkedRule);
   const [moved, setMoved] = useState<{ rule: string; position: number } | null>(null);
   const rows = toRows(rules);
-  const published = new Set(state.published?.book.rules.map(({ name }) => name));
+  const publishedNames = new Set(state.published?.book.rules.map(({ name }) => name));
   const openKey = rows[openIndex ?? -1]?.key ?? linked;
   const update = (change: (current: Rule[]) => Rule[]): void =>
     draft?.change((ruleSet) => ({ ...ruleSet, rules: change(ruleSet.rules) }));
@@ -152,7 +152,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
         empty={<EmptyList icon={IconListDetails} topic="rules.none" />}
         rowActions={(row) => (
           <>
-            {published.has(row.rule.name) && (
+            {publishedNames.has(row.rule.name) && (
               <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
             )}
             {draft && (

@@ -136,7 +136,15 @@ export function DelegatesTable({ address }: { address?: string }) {
   );
 }
 
-const EMPTY = { address: '', deputy: '', from: '', until: '', reason: '', alone: false, withPrivate: false };
+const EMPTY_FORM = {
+  address: '',
+  deputy: '',
+  from: '',
+  until: '',
+  reason: '',
+  delegateOnly: false,
+  withPrivate: false,
+};
 
 /** Midnight in the gateway's time zone, `days` after the given date. */
 function dayStart(text: string, days: number): number {
@@ -147,8 +155,8 @@ function dayStart(text: string, days: number): number {
 /** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */
 function DelegateDialog({ absentUser, onClose }: { absentUser: string; onClose(): void }) {
   const { t } = useTranslation();
-  const form = useForm({ ...EMPTY, address: absentUser });
-  const { address, deputy: delegate, from, until, alone: delegateOnly, withPrivate, reason } = form.values;
+  const form = useForm({ ...EMPTY_FORM, address: absentUser });
+  const { address, deputy: delegate, from, until, delegateOnly, withPrivate, reason } = form.values;
   const appoint = () =>
     api.deputies.appoint.mutate({
       address: address.trim(),
@@ -184,7 +192,7 @@ function DelegateDialog({ absentUser, onClose }: { absentUser: string; onClose()
         {renderField('from', 'date')}
         {renderField('until', 'date')}
       </Group>
-      <Checkbox label={t('deputies.field.alone')} {...form.checkbox('alone')} />
+      <Checkbox label={t('deputies.field.alone')} {...form.checkbox('delegateOnly')} />
       <Checkbox label={t('deputies.field.withPrivate')} {...form.checkbox('withPrivate')} />
       {renderField('reason', 'text')}
     </FormDialog>

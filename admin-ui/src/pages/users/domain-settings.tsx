@@ -14,7 +14,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { MAIL_LANGUAGES } from '#ui/components/template-editor.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
-const CHECKS = INPUTS.people.setRecipientCheck.check;
+const RECIPIENT_CHECKS = INPUTS.people.setRecipientCheck.check;
 
 /** Omits key publishing if there is no key server, and the organisation if there is only the first. */
 export function domainColumns(rows: readonly MailDomainRow[], t: TFunction): Column<MailDomainRow>[] {
@@ -86,7 +86,7 @@ function SettingsDialog({ row, onClose }: { row: MailDomainRow; onClose(): void 
       <SelectField
         label={t('domains.recipients')}
         description={t('domains.recipientsHelp')}
-        data={CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
+        data={RECIPIENT_CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
         {...form.field('check')}
         data-autofocus
       />

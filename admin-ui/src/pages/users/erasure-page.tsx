@@ -1,4 +1,4 @@
-/** Erases the data held about an address, with a preview. Also lists past erasures and their proofs. */
+/** Erases the data stored about an address, with a preview. Also lists past erasures and their proofs. */
 import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';

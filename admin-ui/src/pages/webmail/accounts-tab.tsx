@@ -34,6 +34,7 @@ import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 
+/** `told`: the account still has its generated password. `chosen`: the user has set their own. */
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
 export function AccountsTab() {
@@ -101,7 +102,7 @@ type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 
 const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   invited: 'calm',
-  told: 'calm', // legacy name: the account still has its generated password
+  told: 'calm', // The account still has its generated password.
   chosen: 'good',
   closed: 'none',
 };
@@ -194,10 +195,7 @@ function WebmailFigures() {
       {({ byState, items, itemsBytes, letters: messages, readWithinDay, answered: repliedTo }) => (
         <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
-          <Figure
-            name={t('webmail.figure.waiting')}
-            value={byState.told + byState.invited /* legacy name */}
-          />
+          <Figure name={t('webmail.figure.waiting')} value={byState.told + byState.invited} />
           <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
           <Figure
             name={t('webmail.figure.bytes')}

@@ -32,15 +32,15 @@ export function BuiltInCard() {
   );
   if (!status) return null;
   const { state, address, port, behindTls, hasCertificate } = status;
-  const mayChange = can('webmail.enable');
+  const canChange = can('webmail.enable');
   const close = (): void => setIsChanging(false);
   return (
     <Card title={t('webmail.builtIn.title')} align="flex-start">
-      {mayChange && <SettingsRestart />}
+      {canChange && <SettingsRestart />}
       <Switch
         label={t('webmail.builtIn.switch')}
         checked={state === 'on'}
-        disabled={!mayChange}
+        disabled={!canChange}
         onChange={() => setIsChanging(true)}
       />
       <BodyText>{t(`webmail.builtIn.state.${state}`, { address, port })}</BodyText>

@@ -49,7 +49,7 @@ const phoneNumberColumns = (t: TFunction): Column<PhoneNumberRow>[] => [
 /** With `address`, the section of an external user's page. */
 export function PhoneNumbersTable({ address }: { address?: string }) {
   const { t } = useTranslation();
-  const mayChange = useCan()('sms.setNumber');
+  const canChange = useCan()('sms.setNumber');
   const [task, setTask] = useState<Task | null>(null);
   const close = (): void => setTask(null);
   const renderButton = (action: 'set' | 'import') => (
@@ -74,7 +74,7 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
         title={t(address ? 'sms.number' : 'sms.numbers.title')}
         name={t('sms.numbers.title')}
         aside={
-          mayChange && (
+          canChange && (
             <Group gap="xs">
               {renderButton('set')}
               {!address && renderButton('import')}
@@ -86,7 +86,7 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
         pageQuery={(request) => trpc.sms.numbers.queryOptions({ ...request, address })}
         columns={phoneNumberColumns(t)}
         rowKey={(row) => row.address}
-        {...(mayChange && { rowActions: renderMenu })}
+        {...(canChange && { rowActions: renderMenu })}
         empty={
           <Hint px="md" pb="md">
             {t('sms.numbers.none')}

@@ -1,5 +1,7 @@
 /**
- * Stores backups in S3-compatible storage, with the bucket in the path or, for Amazon, in the host name. Each request is signed (Signature Version 4) with the
+ * Stores backups in S3-compatible storage, with the bucket in the path or, for Amazon, in the host name.
+ *
+ * Each request is signed (Signature Version 4) with the
  * digest of its body. A backup larger than one part uses a multipart upload, with one part in memory at a time.
  *
  * Only the status and error code of the store's responses are ever reported. Redirects are not followed.
@@ -234,7 +236,7 @@ function createS3Client(access: S3Access, stopSignal: AbortSignal): S3Client {
 interface Failure {
   readonly error: BackupError;
   readonly isTransient: boolean;
-  /** The least time to wait before a retry. */
+  /** The minimum delay before a retry. */
   readonly waitMs: number;
 }
 

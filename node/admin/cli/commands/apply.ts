@@ -28,6 +28,7 @@ export const commands: Commands = {
         throw new UsageError('exactly one file is required');
       const { planFile } = await loadPlanner();
       const { problems, warnings, steps } = await planFile(api, file, input.prune);
+      // In the JSON output, `doubts` holds the warnings and `told` the notes returned by the steps.
       if (problems.length > 0) {
         print({ problems, doubts: warnings, changes: [], applied: 0 }, problems, 'Nothing was changed.');
         return false;
@@ -38,16 +39,15 @@ export const commands: Commands = {
       );
       const changes = steps.map(({ sign, path, lines }) => ({ sign, path, lines }));
       const total = plural(steps.length, 'change');
-      const success = input.dryRun ? `${total}; nothing was changed (--dry-run).` : `${total} made.`;
+      const outcome = input.dryRun ? `${total}; nothing was changed (--dry-run).` : `${total} made.`;
+      const success = steps.length === 0 ? 'No changes: the gateway matches the file.' : outcome;
       print(
         { problems: failures, doubts: warnings, changes, applied, told: notes },
         steps.map(({ sign, path, lines }) => [`${sign} ${path.join(' ')}`, indent('    ', lines)]),
         indent('! ', warnings),
         notes,
         failures.length === 0
-          ? steps.length === 0
-            ? 'No changes: the gateway matches the file.'
-            : success
+          ? success
           : [failures, `${applied} of ${total} made. Apply the file again to make the rest.`],
       );
       return failures.length === 0;

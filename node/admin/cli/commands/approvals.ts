@@ -1,5 +1,5 @@
 /** `sealgate approvals`: requests that need a second operator. */
-import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVABLE_ACTIONS, MANDATORY_APPROVAL_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import texts from '#locales/en/admin/access.json' with { type: 'json' };
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
@@ -67,7 +67,7 @@ export const commands: Commands = {
         rows.filter(isCurrent).map(formatRequest),
         '',
         `Content protection is ${protectsContent ? 'on' : 'off'}.`,
-        `Four-eyes approval is required for: ${[...demandedFor, ...ALWAYS_APPROVED_ACTIONS.map((act) => `${act} (always)`)].join(', ')}`,
+        `Four-eyes approval is required for: ${[...demandedFor, ...MANDATORY_APPROVAL_ACTIONS.map((act) => `${act} (always)`)].join(', ')}`,
       );
     },
   }),

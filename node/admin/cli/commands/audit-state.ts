@@ -73,7 +73,7 @@ const CELL_LENGTH_MAX = 40;
 
 export async function showState(context: CommandContext, at: Moment): Promise<void> {
   const state = await withLedger(context, (ledger) => stateAt(new LogFold(ledger), at));
-  const { ruleBook: rules } = state;
+  const { ruleBook: ruleSet } = state;
   context.print(
     state,
     `state at ${formatPoint(state)}`,
@@ -83,9 +83,9 @@ export async function showState(context: CommandContext, at: Moment): Promise<vo
       formatSection(state, section),
     ]),
     '',
-    rules
+    ruleSet
       ? [
-          `rules: from position ${rules.position}, ${formatTime(rules.atMs)} by ${rules.by}: ${rules.reason}`,
+          `rules: from position ${ruleSet.position}, ${formatTime(ruleSet.atMs)} by ${ruleSet.by}: ${ruleSet.reason}`,
           formatRules(state).trimEnd(),
         ]
       : 'rules: none',

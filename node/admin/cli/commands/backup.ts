@@ -22,7 +22,7 @@ import { digits, out } from '../core/values.ts';
 import { DEFAULT_REGION, describeRestoreTest, isStoreUrl, s3Options } from './restore.ts';
 
 type BackupState = Output<'backups.state'>;
-type Plan = Input<'backups.set'>;
+type BackupPlan = Input<'backups.set'>;
 
 const POLL_MS = 300;
 const LISTED_RUNS_MAX = 10;
@@ -51,7 +51,7 @@ const targetOptions = { to: option('DIR|https://HOST/BUCKET', 'Where to store th
 function mergeTarget(
   current: NonNullable<BackupState['plan']>['target'] | undefined,
   input: Values<typeof targetOptions>,
-): Plan['target'] {
+): BackupPlan['target'] {
   const s3 = current?.kind === 's3' ? current : undefined;
   const to = input.to ?? (current?.kind === 'folder' ? current.path : s3?.url);
   const location = requireOption(to, 'to');
@@ -153,7 +153,7 @@ export const commands: Commands = {
         keys:
           plan && input.keys === undefined ? [...plan.keys] : requireOption(input.keys, 'keys').split(','),
         target: mergeTarget(plan?.target, input),
-        everyHours: (input.everyHours ?? current.everyHours) as Plan['everyHours'],
+        everyHours: (input.everyHours ?? current.everyHours) as BackupPlan['everyHours'],
         atHourUtc: input.atHourUtc ?? current.atHourUtc,
         keepDays: input.keepDays ?? current.keepDays,
         reason: input.reason,

@@ -24,6 +24,7 @@ import { base64File, outputFile, passwordFile } from '../core/values.ts';
 import { formatEntry, isRejected } from './certs-import.ts';
 
 type Job = Output<'imports.state'>;
+/** `look` is the API's dry-run flag. */
 type ImportOptions = Omit<Input<'imports.start'>, 'id' | 'fileName' | 'look'>;
 
 const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
@@ -68,8 +69,9 @@ export const bulkImportCommand = command({
   ) {
     const hasDomainKeys = domainKeys || domains !== undefined;
     if (hasDomainKeys && trustCas) throw new UsageError('import domain keys and trusted CAs separately');
+    const keyContent = hasDomainKeys ? 'domain-keys' : 'keys';
     return runImport(context, input, {
-      content: trustCas ? 'trusted-cas' : hasDomainKeys ? 'domain-keys' : 'keys',
+      content: trustCas ? 'trusted-cas' : keyContent,
       password: passwordFile ?? '',
       zipPassword: zipPasswordFile ?? '',
       passwordsBase64: passwords?.base64 ?? '',

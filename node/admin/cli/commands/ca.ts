@@ -41,7 +41,7 @@ import {
   yesNo,
 } from '../core/values.ts';
 
-const CONFIRMATION_BATCH_SIZE = 100; // Per call.
+const CONFIRMATION_BATCH_SIZE = 100; // IDs per API call.
 
 const domain = arg("DOMAIN|'*'");
 const group = option('NAME', 'The connection for the members of this group');

@@ -82,15 +82,15 @@ export const importCommand = command({
 });
 
 async function tryPasswords(
-  [password = '', ...others]: readonly string[],
+  [password = '', ...remainingPasswords]: readonly string[],
   attempt: (password: string) => Promise<Report>,
 ): Promise<Report> {
   try {
     return await attempt(password);
   } catch (error) {
     const isWrongPassword = error instanceof CommandFailed && error.refusal === 'wrong-password';
-    if (!isWrongPassword || others.length === 0) throw error;
-    return tryPasswords(others, attempt);
+    if (!isWrongPassword || remainingPasswords.length === 0) throw error;
+    return tryPasswords(remainingPasswords, attempt);
   }
 }
 

@@ -88,7 +88,7 @@ export const listCertificates = (kind: 'own' | null, summary: string) =>
     },
   });
 
-/** Whether it can be used, and if not, why. Matches the admin UI. */
+/** Describes whether the certificate or key is usable, with the same labels as the admin UI. */
 function describeState(row: Row, nowMs: number): string {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
@@ -124,6 +124,7 @@ export async function changeCertificate(
   print({ id }, 'done');
 }
 
+/** Reports the queued messages that were put on hold because they are encrypted to the withdrawn key. */
 function formatHolds(holds: Output<'certificates.revoke'>): Lines[] {
   if (!holds) return [];
   const { onHold, failed, unread, silent: unreachableGateways } = holds;

@@ -54,8 +54,9 @@ export const addressCommands: Commands = {
       const providedOptions = Object.entries({ ...values, dryRun: dryRun || undefined }).filter(
         ([, value]) => value !== undefined,
       );
-      if (action !== 'set' && providedOptions[0])
-        throw new UsageError(`--${optionName(providedOptions[0][0])} requires set`);
+      const [firstOption] = providedOptions.map(([key]) => key);
+      if (action !== 'set' && firstOption !== undefined)
+        throw new UsageError(`--${optionName(firstOption)} requires set`);
       if (action === 'keepalived') {
         const result = await api.serviceAddress.keepalived.query();
         print(result, result.config.trimEnd());
@@ -134,6 +135,7 @@ async function awaitElection(api: Api): Promise<Status> {
   }
 }
 
+/** `state.held` lists the virtual IP addresses that a gateway currently holds. */
 function isHealthy({ addresses, gateways }: Status): boolean {
   const hasSingleHolder = (address: string): boolean =>
     gateways.filter(({ state }) => state?.held.includes(address)).length === 1;

@@ -226,6 +226,7 @@ function unreplicatedMailWarnings(status: Status, nameOrId: string, withoutDrain
   ]);
 }
 
+/** A departure is a drain (`aim` is `empty`) or a removal (`out`) that is in progress or has failed. */
 export function describeDeparture({
   name,
   aim: purpose,

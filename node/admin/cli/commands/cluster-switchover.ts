@@ -42,7 +42,8 @@ export const switchoverCommand = command({
 
 export function describeSwitchover({ name, stage, givenUp: failure }: Switchover): string {
   if (stage === 'undone') return `the switchover to ${name} was undone: ${failure}`;
-  return `switchover: ${stage === 'joining' ? `${name} is copying the etcd data` : `${name} votes, and the previous voter is leaving etcd`}`;
+  if (stage === 'joining') return `switchover: ${name} is copying the etcd data`;
+  return `switchover: ${name} votes, and the previous voter is leaving etcd`;
 }
 
 async function followSwitchover(api: Api, node: string): Promise<void> {

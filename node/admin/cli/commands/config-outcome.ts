@@ -51,6 +51,7 @@ export async function awaitGateways(api: Api): Promise<Comparison> {
   }
 }
 
+/** `put-back` means that the change was rolled back. */
 export function describeSettingsOutcome({ kind, problem }: Outcome): string {
   if (kind === 'put-back')
     return `The gateway did not start with the change, so its settings were rolled back.\n${problem}`;

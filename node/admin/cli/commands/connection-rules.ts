@@ -158,7 +158,6 @@ export const commands: Commands = {
 
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
-    // legacy name
     run: listRows((api) => api.door.refused.query(), {
       time: (r) => formatTime(r.atMs),
       client: (r) => r.peer,

@@ -117,13 +117,13 @@ function scanArchive(paths: readonly string[], quoting: MboxQuoting) {
   return { digests, messages, problems, skipped };
 }
 
-/** Reports every entry, even after the gateway has stopped responding. Returns why the job is incomplete, or null. */
+/** Reports every entry, even after the gateway has stopped responding. Returns the failure reason, or null. */
 async function decryptAll(
   api: Api,
   jobId: string,
   entries: Iterable<ArchiveEntry>,
   approved: ReadonlySet<string>,
-  add: (entry: ArchiveEntry, result: EntryResult) => void,
+  addResult: (entry: ArchiveEntry, result: EntryResult) => void,
 ): Promise<string | null> {
   const missing = new Set(approved);
   let failure: string | null = null;
@@ -133,7 +133,7 @@ async function decryptAll(
     let results: EntryResult[] = [];
     for (const entry of batch) {
       if ('problem' in entry) {
-        add(entry, {
+        addResult(entry, {
           outcome: entry.isSkipped ? 'skipped' : 'unreadable',
           notes: [entry.problem],
           base64: null,
@@ -147,7 +147,7 @@ async function decryptAll(
         failure = error.message;
       }
       messages.shift();
-      add(entry, results.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
+      addResult(entry, results.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
     }
   }
   return (
@@ -179,7 +179,7 @@ function* toBatches(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> 
 async function decryptBatch(
   api: Api,
   jobId: string,
-  [first, ...others]: readonly Buffer[],
+  [first, ...otherMessages]: readonly Buffer[],
 ): Promise<EntryResult[]> {
   const send = (messages: readonly Buffer[], continues: boolean): Promise<EntryResult[]> =>
     api.ediscovery.decrypt.mutate({
@@ -190,5 +190,5 @@ async function decryptBatch(
   let rest = first ?? Buffer.alloc(0);
   for (; rest.length > BATCH_BYTES_MAX; rest = rest.subarray(BATCH_BYTES_MAX))
     await send([rest.subarray(0, BATCH_BYTES_MAX)], true);
-  return send([rest, ...others], false);
+  return send([rest, ...otherMessages], false);
 }

@@ -1,4 +1,4 @@
-/** `sealgate delegates`: who receives the mail of an absent user, and for how long. */
+/** `sealgate delegates` (API router `deputies`): who receives the mail of an absent user, and for how long. */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { dayStartMs, isDate, localDate } from '#domain/policy/conditions/local-time.ts';
 import { arg, type Commands, command, flag, option, reason, required, UsageError } from '../core/command.ts';

@@ -56,7 +56,7 @@ async function saveFiles(api: Api, message: Message, folder: string, isSource: b
   return paths;
 }
 
-/** The procedure `get` returns only the beginning of a large message. */
+/** `mailbox.get` returns only the beginning of a large message. */
 async function withFullSource(api: Api, message: Message): Promise<Message> {
   if (!message.truncated) return message;
   const { base64 } = await api.mailbox.download.query({ id: message.id });

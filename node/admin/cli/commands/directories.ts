@@ -247,6 +247,7 @@ const lookupOptionName = (setting: string): string =>
   ({ answerMinutes: '--cache-minutes', otherwise: '--if-unavailable' })[setting] ??
   `--${optionName(setting)}`;
 
+/** The condition is `well` (healthy), `silent` (unreachable) or `halted`. */
 function describeState({ settings, isStarted, condition }: Directory): string {
   if (!isStarted) return 'not read until you confirm its preview (sync --yes)';
   if (condition.kind === 'silent')

@@ -172,7 +172,7 @@ function mergeCloud(
     ...current,
     provider,
     secret,
-    ...(secret !== '' && { expiresOn: null }), // The date was that of the old secret.
+    ...(secret !== '' && { expiresOn: null }), // The stored expiry date belongs to the old secret.
     ...omitUndefined({
       tenant,
       clientId,

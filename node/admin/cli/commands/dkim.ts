@@ -30,7 +30,7 @@ const RECORD_STATES = {
   unknown: 'DNS is not responding',
 };
 
-const zoneLines = ({ records }: KeySet): string[] => records.map(({ zoneLine }) => zoneLine);
+const toZoneLines = ({ records }: KeySet): string[] => records.map(({ zoneLine }) => zoneLine);
 
 export const commands: Commands = {
   'dkim list': command({
@@ -43,7 +43,7 @@ export const commands: Commands = {
       const domains = state.domains.filter((entry) => !domain || entry.domain === domain.toLowerCase());
       if (domain && domains.length === 0) throw new UsageError(`${domain} is not one of your mail domains`);
       const keys = domains.flatMap((entry) => entry.keys.map((key) => ({ ...key, domain: entry.domain })));
-      const records = domain ? keys.flatMap(zoneLines) : [];
+      const records = domain ? keys.flatMap(toZoneLines) : [];
       const { listeners, seals, sealer } = state.checks;
       print(
         domain ? domains : state,
@@ -72,7 +72,7 @@ export const commands: Commands = {
       const keys = await api.dkim.make.mutate(input);
       print(
         keys,
-        zoneLines(keys),
+        toZoneLines(keys),
         '',
         `Publish these records, then: sealgate dkim activate ${input.domain} ${keys.name}`,
       );
@@ -115,7 +115,7 @@ export const commands: Commands = {
     options: { reason },
     async run({ api, print }, input) {
       const keys = await api.dkim.revoke.mutate(input);
-      print(keys, 'Publish these records in place of the old ones:', zoneLines(keys));
+      print(keys, 'Publish these records in place of the old ones:', toZoneLines(keys));
     },
   }),
 

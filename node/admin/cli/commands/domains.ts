@@ -7,6 +7,11 @@ import { fetchSharedRuleWarnings } from './organisations.ts';
 
 const domain = arg('DOMAIN');
 
+function formatPublished(published: boolean | null): string {
+  if (published === null) return '-';
+  return published ? 'published' : 'not published';
+}
+
 export const commands: Commands = {
   'domains list': command({
     summary: 'List mail domains',
@@ -16,7 +21,7 @@ export const commands: Commands = {
       users: (r) => r.users,
       language: (r) => r.language,
       recipients: (r) => (r.recipientCheck === 'people' ? 'users' : r.recipientCheck),
-      keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),
+      keys: (r) => formatPublished(r.published),
       since: (r) => formatTime(r.sinceMs),
     }),
   }),

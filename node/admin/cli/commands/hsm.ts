@@ -6,8 +6,8 @@
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import {
+  HSM_KEY_KINDS,
   HSM_OPENPGP_ALGORITHMS,
-  HSM_KEY_KINDS as KEY_KINDS,
   type KeyStoragePolicy,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
@@ -52,7 +52,7 @@ export const commands: Commands = {
     details: 'Exits with 1 if it is not ready.',
     async run(context) {
       const status = await withHsm(context, (hsm) => hsm.status({}));
-      context.print(status, formatHsmStatus(status, hsmSettings(context.settings)));
+      context.print(status, formatHsmStatus(status, getHsmSettings(context.settings)));
       return status.state === 'ready';
     },
   }),
@@ -65,7 +65,10 @@ export const commands: Commands = {
         rows,
         table(rows, {
           operation: (r) => OPERATIONS[r.use][0],
-          result: (r) => (r.notTried ? 'not tried' : r.problem === null ? 'works' : 'does not work'),
+          result: (r) => {
+            if (r.notTried) return 'not tried';
+            return r.problem === null ? 'works' : 'does not work';
+          },
           time: (r) => `${r.tookMs} ms`,
           consequence: (r) =>
             r.problem === null || r.notTried ? '' : `${OPERATIONS[r.use][1]} (${r.problem})`,
@@ -78,7 +81,7 @@ export const commands: Commands = {
   'hsm unlock': command({
     summary: "Enter the token's PIN; the gateway keeps it in memory until it stops",
     async run(context) {
-      const { token } = hsmSettings(context.settings);
+      const { token } = getHsmSettings(context.settings);
       const pin = await promptSecret('PIN of the token');
       const status = await withHsm(context, (hsm) => hsm.unlock({ pin }));
       context.print(
@@ -222,7 +225,7 @@ export const commands: Commands = {
 
   'hsm new-keys': command({
     summary: 'Choose which new private keys are generated in the HSM',
-    details: `The kinds are ${KEY_KINDS.join(', ')}. Other keys are stored encrypted in the event log.`,
+    details: `The kinds are ${HSM_KEY_KINDS.join(', ')}. Other keys are stored encrypted in the event log.`,
     args: { kinds: arg(list('KIND', /[\s,]+/)) },
     options: {
       openpgpAlgorithm: option(
@@ -232,12 +235,14 @@ export const commands: Commands = {
       reason,
     },
     async run({ api, print }, { kinds, openpgpAlgorithm, reason }) {
-      const unknownKind = kinds.find((name) => name !== 'none' && !KEY_KINDS.some((kind) => kind === name));
+      const unknownKind = kinds.find(
+        (name) => name !== 'none' && !HSM_KEY_KINDS.some((kind) => kind === name),
+      );
       if (kinds.length === 0 || unknownKind || (kinds.length > 1 && kinds.includes('none')))
         throw new UsageError(
-          `${unknownKind ? `${unknownKind}: ` : ''}name one or more of ${KEY_KINDS.join(', ')}, or none alone`,
+          `${unknownKind ? `${unknownKind}: ` : ''}name one or more of ${HSM_KEY_KINDS.join(', ')}, or none alone`,
         );
-      const hasKind = (kind: (typeof KEY_KINDS)[number]): boolean => kinds.includes(kind);
+      const hasKind = (kind: (typeof HSM_KEY_KINDS)[number]): boolean => kinds.includes(kind);
       if (openpgpAlgorithm && !hasKind('openpgp'))
         throw new UsageError('--openpgp-algorithm needs the kind openpgp');
       const openpgp = hasKind('openpgp')
@@ -263,13 +268,13 @@ export const commands: Commands = {
 };
 
 function formatKeyKinds(choice: KeyStoragePolicy): string {
-  const kinds = KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
+  const kinds = HSM_KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
     kind === 'openpgp' ? `${kind} (${choice.openpgp})` : kind,
   );
   return `new keys generated in the HSM: ${kinds.join(', ') || 'none'}`;
 }
 
-function hsmSettings({ hsm }: Settings): HsmSettings {
+function getHsmSettings({ hsm }: Settings): HsmSettings {
   if (!hsm) throw new CommandFailed('there is no `hsm` in sealgate.yaml: see docs/guides/hsm.md');
   return hsm;
 }
@@ -278,13 +283,13 @@ function withHsm<Result>(
   { layout, settings }: CommandContext,
   action: (hsm: HsmConsolePort) => Promise<Result>,
 ): Promise<Result> {
-  hsmSettings(settings);
+  getHsmSettings(settings);
   const hsm = createHsmConsoleClient(layout);
   return failOn([HsmError, IpcError], () => action(hsm)).finally(() => hsm.close());
 }
 
 function getTokenConfig(settings: Settings): { module: string; token: string } {
-  const { module, token } = hsmSettings(settings);
+  const { module, token } = getHsmSettings(settings);
   assertRootOwnedProgram(settings, module);
   return { module, token };
 }

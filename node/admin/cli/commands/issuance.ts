@@ -114,12 +114,21 @@ export const commands: Commands = {
         print(null, 'no certificates have been reissued');
         return true;
       }
-      const { state, done, people: users, begunAtMs, endedAtMs, afterFirst, cancelled, failed } = progress;
+      const {
+        state,
+        done,
+        people: users,
+        begunAtMs,
+        endedAtMs,
+        afterFirst: isFirstStageDone,
+        cancelled,
+        failed,
+      } = progress;
       print(
         progress,
         `${cancelled ? 'cancelled' : state}  ${done} of ${users} users, since ${formatTime(begunAtMs)}`,
         endedAtMs !== null && `ended ${formatTime(endedAtMs)}`,
-        afterFirst && 'the first stage is done: check the result, then: sealgate reissue resume',
+        isFirstStageDone && 'the first stage is done: check the result, then: sealgate reissue resume',
         failed.map(({ address, why }) => `no new certificate for ${address}: ${why}`),
       );
       return failed.length === 0;

@@ -6,6 +6,7 @@ import { confirm } from '../core/prompt.ts';
 
 type MasterKey = Output<'keyHome.status'>;
 
+/** `home` is where the key is stored: in HSM tokens or in files. */
 export const fetchMasterKey = (api: Api) => api.keyHome.status.query();
 export const fetchHsmKeys = (api: Api) => api.residentKeys.read.query();
 

@@ -1,4 +1,4 @@
-/** `sealgate status`, `alerts` and `stats`. */
+/** `sealgate status`, `alerts` (API router `alarms`) and `stats`. */
 
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
@@ -106,9 +106,10 @@ export const commands: Commands = {
     async run({ api, print }, { name, email, webhook, syslog, secretFile, trust, criticalOnly, reason }) {
       if (Object.keys(omitUndefined({ email, webhook, syslog })).length > 1)
         throw new UsageError('give only one of --email, --webhook and --syslog');
+      const urlKind = webhook ? 'webhook' : 'syslog';
       await api.alarms.setChannel.mutate({
         name,
-        kind: email ? 'mail' : webhook ? 'webhook' : 'syslog',
+        kind: email ? 'mail' : urlKind,
         target: email ?? webhook ?? syslog ?? '',
         least: criticalOnly ? 'red' : 'amber',
         secret: secretFile === undefined ? undefined : readConfigText(secretFile).text.trim(),

@@ -34,7 +34,7 @@ function mergeInterface(
   { state }: View,
   { interface: name, dhcp, addresses, routes }: Values<typeof interfaceOptions>,
 ) {
-  if ((name ?? dhcp ?? addresses ?? routes) === undefined) return undefined;
+  if ([name, dhcp, addresses, routes].every((value) => value === undefined)) return undefined;
   const current = state.interfaces.find((link) => link.name === name);
   if (!current)
     throw new UsageError(

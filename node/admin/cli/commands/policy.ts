@@ -406,7 +406,7 @@ const formatMonitored = ({ monitored = [] }: RuleHitRow): string =>
     )
     .join(', ');
 
-/** See `UnknownRecipient`. */
+/** Explains which input of the decision was not recorded. The codes are defined by `UnknownRecipient`. */
 function describeMissingFact(fact: string): string {
   if (fact === '*') return 'these messages predate a keyword that the draft uses';
   if (fact === '*tls') return "the TLS policy of the recipient's domain was not looked up at the time";

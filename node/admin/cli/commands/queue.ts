@@ -68,7 +68,10 @@ const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
   from: (r) => r.sender || '<>',
   to: (r) => r.waiting.join(' '),
   attempts: (r) => r.attempts,
-  next: (r) => (r.nextAttemptMs === null ? 'on hold' : r.isUnprocessed ? '-' : formatTime(r.nextAttemptMs)),
+  next: (r) => {
+    if (r.nextAttemptMs === null) return 'on hold';
+    return r.isUnprocessed ? '-' : formatTime(r.nextAttemptMs);
+  },
   arrived: (r) => formatTime(r.queuedAtMs),
   'last reply': (r) => (r.route === undefined ? r.lastAnswer : `route ${r.route}: ${r.lastAnswer}`),
 };

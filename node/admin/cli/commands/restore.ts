@@ -129,7 +129,7 @@ function parseProxy({
   proxyUser: user,
   proxyPasswordFile,
 }: SourceInput): ProxySettings | undefined {
-  if ((url ?? user ?? proxyPasswordFile) === undefined) return undefined;
+  if (url === undefined && user === undefined && proxyPasswordFile === undefined) return undefined;
   const result = proxySettings.safeParse({ url, user, passwordFile: proxyPasswordFile });
   if (result.success) return result.data;
   throw new UsageError(
@@ -191,6 +191,7 @@ async function restore(
   const settingsFile = settingsPath === undefined ? settingsFilePath(settings) : resolve(settingsPath);
   const result = await restoreBackup(request, { layout, settingsFile, withMail });
   const restoredSettings = result.settings;
+  const startOption = restoredSettings ? `--config ${restoredSettings.file}` : `--data ${layout.root}`;
   print(
     result,
     describeBackup(result, request),
@@ -208,6 +209,6 @@ async function restore(
     !result.isMember &&
       'Conversations that began after the backup are not known to be protected: ask users to add their keyword when they reply.',
     result.isMember && 'It is a member of a cluster: read "Restore from a backup" in clustering.md first.',
-    `Make sure that the old gateway stays off, then: ${startCommand(layout.root, `sealgate start ${restoredSettings ? `--config ${restoredSettings.file}` : `--data ${layout.root}`}`)}`,
+    `Make sure that the old gateway stays off, then: ${startCommand(layout.root, `sealgate start ${startOption}`)}`,
   );
 }

@@ -52,9 +52,10 @@ const listFile = valueType('FILE', (path) => ({
   modifiedAtMs: statSync(path).mtimeMs,
 }));
 
-const source = valueType('URL|ccadb|none', (text) =>
-  text === 'none' ? null : text === 'ccadb' ? CCADB_URL : text,
-);
+const source = valueType('URL|ccadb|none', (text) => {
+  if (text === 'none') return null;
+  return text === 'ccadb' ? CCADB_URL : text;
+});
 
 const tls = flag('Use the list for TLS instead of the one for S/MIME');
 const selectList = (isTls: boolean) => (isTls ? ({ purpose: 'tls' } as const) : {});

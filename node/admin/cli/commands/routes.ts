@@ -5,7 +5,7 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
-import { namedRoute } from '#node/mail/routing/mailer-table.ts';
+import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
 import {
   arg,
@@ -48,7 +48,7 @@ export const commands: Commands = {
     async run({ settings, print }, { address, via }) {
       const mailbox = parseMailbox(address);
       if (!mailbox.ok) throw new UsageError('ADDRESS must be an email address');
-      if (via !== undefined && namedRoute(settings.send.routes, via) === null)
+      if (via !== undefined && findNamedRoute(settings.send.routes, via) === null)
         throw new UsageError(`there is no route named ${via}`);
       const route = explainRoute(settings, mailbox.address.text, via);
       const hops = await Promise.all(route.hops.map(describeHop));
@@ -78,7 +78,7 @@ export const commands: Commands = {
     async run({ api, settings, print }, { domain, passwordFile: password, reason }) {
       const { routes } = settings.send;
       const route =
-        routes.find((row) => row.domain === parseRouteDomain(domain)) ?? namedRoute(routes, domain);
+        routes.find((row) => row.domain === parseRouteDomain(domain)) ?? findNamedRoute(routes, domain);
       if (route?.user === undefined) throw new UsageError(`there is no route for ${domain} that has a user`);
       if (route.passwordFile)
         throw new UsageError(`this route reads its password from ${route.passwordFile}`);
@@ -148,8 +148,8 @@ function describeMatch({ row, name, pattern, passedOver: shadowedRows }: RouteEx
   if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;
   if (name !== undefined) return `row ${row} of send.routes is named ${name}`;
   const rows = shadowedRows.join(', ');
-  const others = shadowedRows.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
-  return `row ${row} of send.routes matches: ${pattern}${rows && ` (${others}; the first match wins)`}`;
+  const shadowedNote = shadowedRows.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
+  return `row ${row} of send.routes matches: ${pattern}${rows && ` (${shadowedNote}; the first match wins)`}`;
 }
 
 async function describeHop({ host, mx, port }: RouteExplanation['hops'][number]): Promise<string> {

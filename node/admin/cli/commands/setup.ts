@@ -21,11 +21,12 @@ import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './c
 
 type Finding = Output<'setup.check'>[number];
 
-const LABELS = { good: 'ok     ', calm: 'note   ', warn: 'warning', bad: 'error  ' };
+const TONE_LABELS = { good: 'ok     ', calm: 'note   ', warn: 'warning', bad: 'error  ' };
 
-const formatFinding = ({ tone, text }: Finding): string => `${LABELS[tone]}  ${text}`;
+const formatFinding = ({ tone, text }: Finding): string => `${TONE_LABELS[tone]}  ${text}`;
 const isError = ({ tone }: Finding): boolean => tone === 'bad';
 
+/** In the API, `tryOut` is demo mode and `book` is a rule set template. */
 const formatPlan = (plan: Output<'setup.plan'>): string[] =>
   flatten([
     plan.leavesTryOut && 'Demo mode ends: from now on mail really leaves this machine.',

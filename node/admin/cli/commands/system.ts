@@ -35,7 +35,7 @@ const server = arg(serverValidated(['web', 'portal', 'webmail', 'publish', 'rece
 
 const SCOPE_DETAILS =
   'In a cluster, a certificate for the service name is shared, unless this gateway already has its own.';
-const scope = {
+const scopeOptions = {
   shared: flag('The certificate that all gateways of the cluster share'),
   local: flag("This gateway's own certificate, which overrides the shared one"),
   host: option('NAME', "The certificate of a domain's own host name on the portal or webmail"),
@@ -203,7 +203,7 @@ export const commands: Commands = {
     options: {
       passwordFile: option(passwordFile, 'File that contains the password of the key'),
       allowNameMismatch: flag("Accept a certificate that does not cover the server's name"),
-      ...scope,
+      ...scopeOptions,
       reason: optionalReason,
     },
     async run({ api, print }, { files, passwordFile: password = '', allowNameMismatch, ...input }) {
@@ -242,7 +242,7 @@ export const commands: Commands = {
       trust: option(base64File, "CA that issued the ACME server's TLS certificate"),
       account: option('ID', 'Key identifier for external account binding'),
       accountKeyFile: option('FILE', 'File that contains its key'),
-      ...scope,
+      ...scopeOptions,
       reason: optionalReason,
     },
     async run({ api, print }, { agreeToTerms, port, address, trust, account, accountKeyFile, ...input }) {
@@ -268,7 +268,7 @@ export const commands: Commands = {
   'system acme-stop': command({
     summary: 'Stop ACME renewals; the current certificate is used until it expires',
     args: { server },
-    options: { ...scope, reason: optionalReason },
+    options: { ...scopeOptions, reason: optionalReason },
     async run({ api, print }, input) {
       await api.serverCertificates.stopOrdering.mutate(withScope(input));
       print({ done: true }, 'ACME renewals are stopped');
@@ -279,7 +279,7 @@ export const commands: Commands = {
     summary: "Remove a shared certificate, or this gateway's override of it",
     details: 'Its ACME renewals end. A server that is left without a certificate stops using TLS.',
     args: { server },
-    options: { ...scope, reason: optionalReason },
+    options: { ...scopeOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { shared, ...request } = withScope(input);
       if (request.host !== undefined) {

@@ -101,16 +101,12 @@ export const commands: Commands = {
       const order = sortOrder(input);
       const isOldestFirst = order === 'atMs';
       const hasText = Boolean(input.search || input.from || input.to);
+      const defaultRejected = hasText && !context.json ? ('include' as const) : undefined;
       const filters = {
         search: rejectionId ?? input.search,
         direction: input.direction,
         encryption: input.unencrypted ? ('unencrypted' as const) : undefined,
-        rejected:
-          input.rejected || rejectionId
-            ? ('only' as const)
-            : hasText && !context.json
-              ? ('include' as const)
-              : undefined,
+        rejected: input.rejected || rejectionId ? ('only' as const) : defaultRejected,
         state: input.state?.state ?? null,
         status: input.state?.status,
         left: input.sentAs,
@@ -251,11 +247,10 @@ function formatHop({ direction, host, tls, verifiedBy }: Trace['hops'][number]):
 
 function formatTrace(trace: Trace): Lines {
   const { session, decision, notice } = trace;
+  const cloudAuthentication = session?.cloud ? `, authenticated as ${session.cloud}` : '';
   const authentication = session?.device
     ? `, authenticated by ${session.device.provenBy}: ${session.device.name}`
-    : session?.cloud
-      ? `, authenticated as ${session.cloud}`
-      : '';
+    : cloudAuthentication;
   const header = [
     `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${notice ? describeNotice(notice) : `${trace.sizeBytes} bytes`}  ${formatOutcome(trace)}`,
     notice && `for ${trace.recipients.join(', ')}${notice.message ? `, to open ${notice.message}` : ''}`,

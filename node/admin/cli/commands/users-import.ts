@@ -190,7 +190,7 @@ export const importCommands: Commands = {
 };
 
 type ImportRequest = Input<'directory.import'>;
-/** `keyErrors` is by line. */
+/** `keyErrors` is keyed by line number. */
 type ImportResult = Output<'directory.import'> & { readonly keyErrors?: Readonly<Record<number, string>> };
 
 const toListOptions = ({

@@ -211,8 +211,8 @@ function describeCondition(condition: User['rules'][number]['condition']): strin
   if ('group' in condition)
     return `the ${condition.group.of} is in the group ${formatAlternatives(condition.group.is)}`;
   if (!('attribute' in condition)) return Object.keys(condition).join();
-  const { of, name, matches } = condition.attribute;
-  return `${name} of the ${of} is ${formatAlternatives(matches)}`;
+  const { of: party, name, matches } = condition.attribute;
+  return `${name} of the ${party} is ${formatAlternatives(matches)}`;
 }
 
 function formatSource({ kind, name, atMs, silence: outageReason }: User['sources'][number]): string {

@@ -13,7 +13,11 @@ import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { isWebmailOnly, standaloneWebmail, webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
+import {
+  isWebmailOnly,
+  requireStandaloneWebmail,
+  webmailOnlyMarker,
+} from '#node/platform/config/webmail-only.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PACKAGE_DATA, PACKAGE_SETTINGS, startCommand } from '#node/platform/runtime/unit.ts';
@@ -49,7 +53,7 @@ export const commands: Commands = {
         { deleted },
         hasGateway && "The gateway's data has been deleted.",
         'This machine is now in webmail-only mode.',
-        webmailWarnings(standaloneWebmail(settings)),
+        webmailWarnings(requireStandaloneWebmail(settings)),
         `Start it (${startCommand(layout.root)}), then get its pairing token: sealgate webmail token`,
       );
     },
@@ -79,7 +83,7 @@ export async function showWebmailOnly({ settings, layout, print }: CommandContex
 }
 
 function checkSettings(settings: Settings, layout: Layout): void {
-  standaloneWebmail(settings);
+  requireStandaloneWebmail(settings);
   loadConfiguredCertificate(settings, 'webmail');
   // `web` can write the package's settings, and must not choose what root deletes.
   if (settings.file === PACKAGE_SETTINGS && layout.root !== PACKAGE_DATA)

@@ -77,18 +77,18 @@ export const command = <Args = unknown, Options = unknown>(declaration: Command<
   declaration as unknown as Command;
 
 type TypeSpec = string | ValueType<unknown>;
-type ValueOf<Spec> = Spec extends ValueType<infer Value> ? Value : string;
+type ParsedValue<Spec> = Spec extends ValueType<infer Value> ? Value : string;
 
 /** An option that takes a value. `fallback` is parsed like a value from the command line. */
 export function option<Spec extends TypeSpec>(
   spec: Spec,
   description: string,
-): Parameter<ValueOf<Spec> | undefined>;
+): Parameter<ParsedValue<Spec> | undefined>;
 export function option<Spec extends TypeSpec>(
   spec: Spec,
   description: string,
   fallback: string,
-): Parameter<ValueOf<Spec>>;
+): Parameter<ParsedValue<Spec>>;
 export function option(spec: TypeSpec, description: string, fallback?: string): Parameter {
   const type: ValueType<unknown> =
     typeof spec === 'string' ? { placeholder: spec, parse: (text) => text } : spec;
@@ -103,7 +103,7 @@ export function option(spec: TypeSpec, description: string, fallback?: string): 
 }
 
 export const required = <Spec extends TypeSpec>(spec: Spec, description: string) =>
-  ({ ...option(spec, description), isRequired: true }) as Parameter<ValueOf<Spec>>;
+  ({ ...option(spec, description), isRequired: true }) as Parameter<ParsedValue<Spec>>;
 
 export const flag = (description: string): Parameter<boolean> => ({
   type: null,

@@ -18,10 +18,10 @@ function describeRequirement(constraint: Constraint, type: ProvidedValue['type']
   const choices = type?.choices ?? (constraint.kind === 'choice' ? constraint.values : null);
   if (choices) return `must be one of ${choices.join(', ')}`;
   if (constraint.kind === 'min' || constraint.kind === 'max') {
-    const { kind, limit, inclusive, of } = constraint;
+    const { kind, limit, inclusive, of: valueKind } = constraint;
     const bound = inclusive ? { min: 'at least', max: 'at most' } : { min: 'more than', max: 'less than' };
-    if (of === 'string' || of === 'array')
-      return `must have ${bound[kind]} ${plural(limit, of === 'string' ? 'character' : 'item')}`;
+    if (valueKind === 'string' || valueKind === 'array')
+      return `must have ${bound[kind]} ${plural(limit, valueKind === 'string' ? 'character' : 'item')}`;
     return `must be ${bound[kind]} ${limit / (type?.factor ?? 1)}`;
   }
   if (constraint.kind === 'unknown-keys') return `must not contain ${constraint.values.join(', ')}`;

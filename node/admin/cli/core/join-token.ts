@@ -15,8 +15,8 @@ export async function readJoinToken({
   tokenFile,
 }: Values<typeof joinParameters.options> & { token: string | undefined }): Promise<string> {
   const readInput = () => (process.stdin.isTTY ? promptSecret('Token') : text(process.stdin));
-  const providedToken =
-    tokenFile === undefined ? token : tokenFile === '-' ? undefined : readFileSync(tokenFile, 'utf8');
+  const readTokenFile = (path: string) => (path === '-' ? undefined : readFileSync(path, 'utf8'));
+  const providedToken = tokenFile === undefined ? token : readTokenFile(tokenFile);
   const result = (providedToken ?? (await readInput())).trim();
   if (result === '') throw new UsageError('a token is required');
   return result;

@@ -83,7 +83,7 @@ export class Machine {
     child.stderr?.on('data', (chunk: Buffer) => {
       errors += chunk.toString('utf8');
     });
-    child.stdin?.on('error', () => {}); // The exit code tells why it did not read its input.
+    child.stdin?.on('error', () => {}); // If the child exits without reading, its exit code reports that.
     child.stdin?.end(input);
     const [code] = await once(child, 'close');
     if (code !== 0) throw new CommandFailed(`${this.name}: sealgate ${args.join(' ')}: ${errors.trim()}`);

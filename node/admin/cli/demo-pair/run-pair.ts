@@ -52,13 +52,13 @@ export async function runPair({ json, print }: Pick<CommandContext, 'json' | 'pr
 
   const counts = tally.counts();
   const hasSucceeded = findFailures(counts).length === 0;
-  const keepsData = !hasSucceeded && counts.accepted + counts.rejected > 0;
-  if (!keepsData) rmSync(folder, { recursive: true, force: true });
+  const shouldKeepData = !hasSucceeded && counts.accepted + counts.rejected > 0;
+  if (!shouldKeepData) rmSync(folder, { recursive: true, force: true });
   if (pair === null) throw new CommandFailed('Cancelled before the pair was ready.');
   print(
-    { ...counts, hasSucceeded, folder: keepsData ? folder : null },
+    { ...counts, hasSucceeded, folder: shouldKeepData ? folder : null },
     summarise(counts),
-    keepsData && `The data and logs remain in ${folder}.`,
+    shouldKeepData && `The data and logs remain in ${folder}.`,
   );
   return hasSucceeded;
 }

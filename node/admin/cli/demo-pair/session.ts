@@ -13,7 +13,7 @@ import { sendMessages } from './sender.ts';
 import type { Tally } from './tally.ts';
 
 const REFRESH_MS = 250;
-const DRAIN_TIMEOUT_MS = 120_000; // Longer than a takeover that first waits for a promise or the grace period to end.
+const DRAIN_TIMEOUT_MS = 120_000; // Longer than a takeover, including its initial waiting period.
 
 /** The undelivered messages of a gateway that went down. */
 interface Outage {

@@ -7,9 +7,9 @@
 import type { AnyRouter } from '@trpc/server';
 import type { z } from 'zod';
 import {
-  ALWAYS_APPROVED_ACTIONS,
   APPROVABLE_ACTIONS,
   type ApprovableAction,
+  MANDATORY_APPROVAL_ACTIONS,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { AREA_ROLES, type Area, approvedAction, type ProcedureMeta } from './procedure-meta.ts';
@@ -74,7 +74,8 @@ export function allowedRoles(procedure: ProcedureMeta): readonly Role[] | 'all' 
   if (access === 'public' || access === 'signed-in' || roles === 'all') return 'all';
   const area = procedureArea(procedure);
   const areaRole = area && AREA_ROLES[area];
-  const operators = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRole ? [areaRole] : []);
+  const areaRoles = areaRole ? [areaRole] : [];
+  const operators = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRoles);
   return changes ? operators : [...operators, 'auditor'];
 }
 
@@ -114,7 +115,8 @@ export class AccessRules {
   allowedProcedures(rights: Rights): ReadonlySet<string> {
     const { roles, organisation } = rights;
     const granted = grantedPermissions(rights);
-    const byPermission = (procedure: Procedure): boolean => granted.some((item) => permits(item, procedure));
+    const byPermission = (procedure: Procedure): boolean =>
+      granted.some((permission) => permits(permission, procedure));
     const isApprover = this.procedures.some(
       (procedure) => procedure.changes && approvedAction(procedure) && byPermission(procedure),
     );
@@ -141,7 +143,7 @@ export class AccessRules {
   /** The actions that a caller of these procedures may approve: those they may perform themselves. */
   approvableActions(allowed: ReadonlySet<string>): ApprovableAction[] {
     if (!allowed.has('approvals.decide')) return [];
-    return [...APPROVABLE_ACTIONS, ...ALWAYS_APPROVED_ACTIONS].filter((action) =>
+    return [...APPROVABLE_ACTIONS, ...MANDATORY_APPROVAL_ACTIONS].filter((action) =>
       this.procedures.some(
         (procedure) => approvedAction(procedure) === action && allowed.has(procedure.name),
       ),

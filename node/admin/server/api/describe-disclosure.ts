@@ -6,11 +6,12 @@ import type { AuditedResponse } from './procedure-meta.ts';
 const TIME_STEP_MS = 10 * MINUTE_MS; // A script that polls "the last hour" sends a new time with each call.
 const TIME_MS_MAX = 8.64e15; // The range of Date.
 
-const oneLine = (value: unknown): string =>
+const toSingleLine = (value: unknown): string =>
   typeof value === 'string' ? value.replace(/\p{Cc}/gu, ' ').trim() : '';
 
 function formatFilterValue(value: unknown, timeStepMs: number, field: string): string {
-  if (typeof value !== 'number') return /\s/.test(oneLine(value)) ? `"${oneLine(value)}"` : oneLine(value);
+  if (typeof value !== 'number')
+    return /\s/.test(toSingleLine(value)) ? `"${toSingleLine(value)}"` : toSingleLine(value);
   if (!field.endsWith('Ms')) return String(value);
   return new Date(Math.min(value - (value % timeStepMs), TIME_MS_MAX)).toISOString();
 }
@@ -22,7 +23,7 @@ export function describeDisclosure(
   input: Readonly<Record<string, unknown>>,
 ): DescribedDisclosure {
   if (type !== 'TracesSearched' && !onlyExports) {
-    const ids = fields.map((field) => oneLine(input[field])).filter((text) => text !== '');
+    const ids = fields.map((field) => toSingleLine(input[field])).filter((text) => text !== '');
     return { type, what: procedure, about: ids.join(' ') };
   }
   const formatFilters = (timeStepMs: number): string =>

@@ -56,7 +56,7 @@ export async function runReported<Result>(
   { access, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
-  const procedure = access.procedures.find((item) => item.name === name)!;
+  const procedure = access.procedures.find((candidate) => candidate.name === name)!;
   const hooks: Hooks<object> = typeof procedure.weakens === 'object' ? procedure.weakens : {};
   const { reason = '', ...input } = await validateInput(procedure, rawInput);
   const actor = createActor(reason);
@@ -71,7 +71,7 @@ export async function runGuarded<Result>(
   { access, caller, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
-  const procedure = access.procedures.find((item) => item.name === name)!;
+  const procedure = access.procedures.find((candidate) => candidate.name === name)!;
   const { exposes } = procedure;
   const { act, ...hooks }: Exposure & Hooks<object> =
     typeof exposes === 'string' ? { act: exposes } : exposes!;
@@ -88,7 +88,7 @@ export async function runGuarded<Result>(
   const shown = (await hooks.shows?.(input, services, actor)) ?? bound;
   const before = (await hooks.before?.(input, services, actor)) ?? {};
   const { harmless } = hooks;
-  const isHarmless = (path: string) => harmless?.some((item) => `${path}.`.startsWith(`${item}.`));
+  const isHarmless = (path: string) => harmless?.some((prefix) => `${path}.`.startsWith(`${prefix}.`));
   if (harmless && changedPaths(before, shown).every(isHarmless)) return run();
 
   if (services.guard.protectsContent() && caller?.session?.isRecent === false) throw needsConfirmation();

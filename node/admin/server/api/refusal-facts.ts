@@ -1,4 +1,4 @@
-/** The facts of each text in `locales/en/admin/errors.json` that has placeholders. A test compares both files. */
+/** The placeholder values ("facts") of each text in `locales/en/admin/errors.json` that has placeholders. A test compares both files. */
 import type { Message } from '#domain/kernel/text/message.ts';
 
 /** A text inside another: a refusal's text, or any error. A string is quoted as it is. */

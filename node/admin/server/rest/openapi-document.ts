@@ -37,9 +37,9 @@ export function buildOpenApiDocument(procedures: readonly Procedure[], generated
     return { $ref: `${COMPONENTS}${name}` };
   };
   const tokenProcedures = procedures.filter(isOpenToTokens);
-  const paths = tokenProcedures.map((item) => [
-    `/${item.name.replaceAll('.', '/')}`,
-    { post: buildOperation(item, generated.answers[item.name], addComponent) },
+  const paths = tokenProcedures.map((procedure) => [
+    `/${procedure.name.replaceAll('.', '/')}`,
+    { post: buildOperation(procedure, generated.answers[procedure.name], addComponent) },
   ]);
   const problem = { 'application/problem+json': { schema: addComponent('Problem', problemSchema) } };
   return {

@@ -35,7 +35,9 @@ export interface RestDeps {
 }
 
 export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
-  const byPath = new Map(deps.access.procedures.map((item) => [item.name.replaceAll('.', '/'), item]));
+  const byPath = new Map(
+    deps.access.procedures.map((procedure) => [procedure.name.replaceAll('.', '/'), procedure]),
+  );
   const authorized = new WeakMap<FastifyRequest, { auth: TokenCaller; procedure: Procedure }>();
   const authenticate = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
     const auth = await resolveTokenCaller(deps.services, deps.access, headers.authorization);

@@ -14,8 +14,8 @@ const getTopic = (name: string): string => name.slice(0, name.indexOf('.'));
 
 /**
  * A mutation that no operator role grants is either reserved for administrators (operators, roles, tokens,
- * sign-in) or concerns the caller's
- * own account. A token could use it to become an operator, so it is closed by default. Sessions exist in browsers only.
+ * sign-in) or concerns the caller's own account. A token could use it to become an operator, so it is closed by
+ * default. Sessions exist in browsers only.
  */
 export function isOpenToTokens(procedure: Procedure): boolean {
   if (getTopic(procedure.name) === 'session') return false;

@@ -30,7 +30,7 @@ async function listVisibleTokens({ services, caller }: AdminContext): Promise<To
 function availableScopes({ access, caller }: AdminContext): string[] {
   const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
   const scopes = [
-    ...allowed.flatMap((item) => scopesAllowing(item)),
+    ...allowed.flatMap((procedure) => scopesAllowing(procedure)),
     ...(caller?.organisation === null ? [METRICS_SCOPE] : []),
   ];
   return [...new Set(scopes)].sort();

@@ -10,7 +10,7 @@ import { createIdempotentRunner } from './idempotency.ts';
 export interface TokenRow {
   /** The token's name with a random suffix. */
   readonly id: string;
-  /** `operator/<id>`, or `cli`. */
+  /** The token's creator: `operator/<id>`, or `cli`. */
   readonly maker: string;
   readonly scope: readonly string[];
   /** If null, the token sees whatever its creator sees. */

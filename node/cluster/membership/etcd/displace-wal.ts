@@ -28,9 +28,8 @@ export async function displaceWal(
   redaction: Position,
 ): Promise<'pending' | 'finished' | 'finished-before'> {
   const progress = await root.range({ key: PROGRESS_KEY }, CALL_OPTIONS);
-  const [position, rounds] = Buffer.from(progress.values[0]?.value ?? [])
-    .toString()
-    .split(' ');
+  const progressText = Buffer.from(progress.values[0]?.value ?? []).toString();
+  const [position, rounds] = progressText.split(' ');
   const firstRound = position === String(redaction) ? Number(rounds) : 0;
   if (firstRound >= ROUNDS) return 'finished-before';
   const save = (roundsDone: number) =>

@@ -40,8 +40,8 @@ export async function checkEtcdBinary(binary: string, memberFolder?: string): Pr
   );
   const version = parseEtcdVersion(stdout);
   if (!version) throw new ClusterError('engine-version', `${binary} does not report an etcd version.`);
-  const verdict = checkVersion(version);
-  if (verdict.verdict === 'refused') throw new ClusterError('engine-version', `${verdict.reason}.`);
+  const versionCheck = checkVersion(version);
+  if (versionCheck.verdict === 'refused') throw new ClusterError('engine-version', `${versionCheck.reason}.`);
   const data = memberFolder === undefined ? null : readDataVersion(memberFolder);
   const upgrade = data && checkUpgrade(data, version);
   if (upgrade?.verdict === 'refused')
@@ -49,7 +49,7 @@ export async function checkEtcdBinary(binary: string, memberFolder?: string): Pr
       'engine-version',
       `${upgrade.reason}. Replace ${path} or set cluster.etcd.binary.`,
     );
-  return { path, version, warning: verdict.verdict === 'warned' ? verdict.reason : '' };
+  return { path, version, warning: versionCheck.verdict === 'warned' ? versionCheck.reason : '' };
 }
 
 function findInPath(binary: string): string {

@@ -25,7 +25,7 @@ export class EtcdHealth {
     return this.#startError || this.#fault;
   }
 
-  /** Its log is then that of an earlier run, and says nothing about its data. */
+  /** After a failed start, etcd's log is from an earlier run and says nothing about its data. */
   recordStartFailure({ message }: Error): void {
     this.#startError = message;
     this.#wasStarted = false;

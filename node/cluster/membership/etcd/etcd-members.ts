@@ -58,7 +58,7 @@ export class EtcdMembers {
     const hasAllVoters = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
     const surplus = nextMemberToRemove(members, peers, desired.members);
     // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
-    // and etcd adds nobody while it is listed.
+    // and etcd accepts no new member while it is listed.
     if (surplus && (hasAllVoters || (await isDead(administration, surplus, desired.members)))) {
       await administration.remove(surplus.id);
       this.#ports.log.info({ member: surplus.name }, 'removed from the voters');
@@ -149,10 +149,10 @@ export function toNamedMembers(
 async function addWitness(
   administration: EtcdAdministration,
   desired: readonly ClusterMemberState[],
-  knownMembers: readonly Member[],
+  etcdMembers: readonly Member[],
 ): Promise<void> {
   const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
-    knownMembers.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
+    etcdMembers.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
   const pendingWitness = desired.find((member) => member.role === 'witness' && !isKnown(member));
   // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
   const areVotersListed = desired.filter(({ role }) => role === 'voter').every(isKnown);

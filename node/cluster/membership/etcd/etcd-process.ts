@@ -92,7 +92,8 @@ async function startUnit({ folder, binary, args, environment }: EtcdCommand): Pr
     ...args,
   ]);
   rmSync(join(folder, PID_FILE), { force: true });
-  for (const deadlineMs = performance.now() + UNIT_START_TIMEOUT_MS; performance.now() < deadlineMs; ) {
+  const deadlineMs = performance.now() + UNIT_START_TIMEOUT_MS;
+  while (performance.now() < deadlineMs) {
     // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
     // the previous one is still exiting, so keep retrying.
     const connection = connectToUnit('etcd').on('error', () => {});

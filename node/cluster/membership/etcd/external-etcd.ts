@@ -91,7 +91,7 @@ export async function checkBeforeJoin(settings: ExternalSettings): Promise<void>
 }
 
 /** Whether these settings lead to the log of the given cluster and generation. */
-export async function etcdHoldsCluster(
+export async function etcdContainsCluster(
   settings: ExternalSettings,
   { clusterId, generation }: { readonly clusterId: string; readonly generation: number },
 ): Promise<boolean> {

@@ -32,6 +32,7 @@ export interface TrimPorts {
   readonly log: Log;
   /** Connects to etcd as its administrator, who alone may raise the floor. The caller closes the connection. */
   connectAsRoot(): KeyValueQuorum;
+  /** Whether this gateway is the leader for the job. */
   leads(job: string): Promise<boolean>;
   lastRedaction(): Position;
 }
@@ -60,7 +61,8 @@ export async function trimEtcd(
   const addresses = voting.map(({ etcdClient }) => urlToEndpoint(etcdClient));
   const status = await administration.status(ownAddress);
   const isFull = (await administration.alarms()).some(({ kind }) => kind === 'no-space');
-  if (!(isFull ? status.leader === status.memberId : await ports.leads(TRIM_JOB))) return;
+  const isResponsible = isFull ? status.leader === status.memberId : await ports.leads(TRIM_JOB);
+  if (!isResponsible) return;
   // Reclaim space first, so that the floor can be written again.
   if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'etcd was full');
   const root = ports.connectAsRoot();

@@ -59,7 +59,8 @@ export async function* fetchLogRecords(
   node: string,
   from: Position,
 ): AsyncGenerator<Buffer> {
-  for (let next = from; ; ) {
+  let next = from;
+  for (;;) {
     const request = { method: 'GET', path: `/log/segments/${next}`, timeoutMs: SEGMENT_TIMEOUT_MS } as const;
     const response = await client.request(node, request);
     if (response.status !== 200) throw new Error(`${node} did not return its log: status ${response.status}`);

@@ -12,7 +12,7 @@ import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import { queryGeneration } from './newer-generation.ts';
 
-export interface RequestPorts {
+export interface GenerationRequestPorts {
   readonly cluster: Pick<ClusterPort, 'view'>;
   readonly client: Pick<PeerClient, 'request'>;
   file(): ClusterFile;
@@ -22,7 +22,7 @@ export interface RequestPorts {
 
 /** Rejects with ClusterError. The ledger is then reopened and does the rest. */
 export async function requestGeneration(
-  { cluster, client, file: getFile, save, reopen }: RequestPorts,
+  { cluster, client, file: getFile, save, reopen }: GenerationRequestPorts,
   { dead: deadNames, cancel }: RecoverRequest,
   { actor, reason }: CommandMeta,
 ): Promise<void> {

@@ -86,7 +86,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const { role } = claimed.token;
     // A witness token admits only a witness, and a witness needs such a token.
     if ((role === 'witness') !== request.witness) return refuse('wrong-token');
-    const member = toMemberFacts(request);
+    const member = toMemberDetails(request);
     const { by, reason } = claimed.token;
     const meta = { requestId: `join|${request.tokenId}`, actor: by, reason, atMs };
     const command = { type: 'AdmitMember', member, role, at: atMs } as const;
@@ -182,7 +182,7 @@ function compareVersions(a: string, b: string): number {
   return majorA - majorB || minorA - minorB;
 }
 
-function toMemberFacts(request: JoinRequest): MemberDetails {
+function toMemberDetails(request: JoinRequest): MemberDetails {
   const { node, name, publicKey, nodeKey, site, peerAddress, etcdClient, etcdPeer } = request;
   return { node, name, publicKey, nodeKey, site, peerAddress, etcdClient, etcdPeer };
 }

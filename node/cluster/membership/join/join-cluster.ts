@@ -27,7 +27,7 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { checkBeforeJoin, etcdHoldsCluster } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkBeforeJoin, etcdContainsCluster } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   describeExternalEtcd,
   type ExternalSettings,
@@ -98,7 +98,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   const pending = beginOrResume(layout, settings, token);
   const request = buildJoinRequest(options, token, pending);
   const response = await requestJoin(address, token, request);
-  if (external && !(await etcdHoldsCluster(external, response))) throw wrongEtcdError(external);
+  if (external && !(await etcdContainsCluster(external, response))) throw wrongEtcdError(external);
   const { clusterId, generation, engine, founder, admittedAt, members, role } = response;
   const { node, signingKey, former } = pending;
   if (former && former.clusterId !== clusterId)

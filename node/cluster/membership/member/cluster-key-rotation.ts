@@ -15,6 +15,7 @@ export interface KeyRotationPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
   file(): ClusterFile;
+  /** Whether this gateway is the leader for the job. */
   leads(job: string): Promise<boolean>;
 }
 

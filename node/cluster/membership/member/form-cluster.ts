@@ -81,7 +81,11 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
   writeAuthorities(layout.cluster, authorities);
   if (!external) await startFirstMember(ports, founder);
   const command = {
-    ...({ type: 'FormCluster', clusterId, founder, authorities, at: atMs } as const),
+    type: 'FormCluster',
+    clusterId,
+    founder,
+    authorities,
+    at: atMs,
     external: isExternal,
   } as const;
   if (state.status === 'single') {

@@ -303,7 +303,7 @@ export class MemberCluster implements ClusterPort {
 }
 
 /**
- * Sets the duplicate marker when another process uses this node id, and clears it when that is gone. `found` holds the
+ * Sets the duplicate marker when another process uses this node id, and clears it when that is gone. `entries` holds the
  * keys read under `alive/` and DUPLICATE_NODE_PREFIX.
  */
 async function updateDuplicateMarker(

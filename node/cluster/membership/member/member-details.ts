@@ -43,10 +43,10 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
   const administration = ports.reconciler.administration();
   const view = await ports.cluster.view();
   const statuses = administration ? await loadEtcdMembers(ports, administration) : null;
-  const etcdMemberList = statuses?.map(({ member }) => member) ?? [];
+  const etcdMembers = statuses?.map(({ member }) => member) ?? [];
   const warnings = new Set<string>();
   const advice = new Set<string>();
-  for (const { version } of etcdMemberList) {
+  for (const { version } of etcdMembers) {
     const parsedVersion = parseEtcdVersion(version);
     const verdict = parsedVersion ? checkVersion(parsedVersion) : null;
     if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
@@ -66,7 +66,7 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
   const progress = [...(await describeProgress(ports)), ...pendingUpgrades(view)];
   const { settling } = ports.reconciler;
   return {
-    engine: etcdMemberList,
+    engine: etcdMembers,
     external,
     room: storage,
     warnings: [...warnings],
@@ -130,7 +130,8 @@ async function loadStorage(ports: DetailsPorts, bytes: number): Promise<EtcdStor
 }
 
 function sizeWarning({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
-  const [size, quota] = [bytes, quotaBytes].map((bytes) => Math.round(bytes / MEGABYTE));
+  const size = Math.round(bytes / MEGABYTE);
+  const quota = Math.round(quotaBytes / MEGABYTE);
   const reason = heldBy === '' ? '' : `; trimming is held back by: ${heldBy}`;
   return `etcd holds ${size} MB, more than a quarter of its ${quota} MB${reason}`;
 }

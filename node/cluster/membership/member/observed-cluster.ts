@@ -53,7 +53,8 @@ export function toObservedMembers(
     const { node, name, role } = member;
     const etcdMember = engine.find((candidate) => candidate.node === node);
     const position = storedPosition(member);
-    const isAlive = role === 'witness' ? (etcdMember?.answers ?? null) : isPartitioned ? null : member.alive;
+    const isGatewayAlive = isPartitioned ? null : member.alive;
+    const isAlive = role === 'witness' ? (etcdMember?.answers ?? null) : isGatewayAlive;
     return {
       node,
       name,

@@ -54,6 +54,7 @@ export interface RenewalPorts extends EtcdLocation {
   readonly keys: AuthorityKeys;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
+  /** Whether this gateway is the leader for the job. */
   leads(job: string): Promise<boolean>;
 }
 

@@ -28,6 +28,7 @@ export interface ReplacementPorts {
   readonly gateways: { readonly departure: Departure | null };
   readonly log: Log;
   observeCluster(): Promise<ObservedCluster>;
+  /** Whether this gateway is the leader for the job. */
   leads(job: string): Promise<boolean>;
   nowMs(): number;
 }

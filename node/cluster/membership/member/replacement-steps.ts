@@ -10,7 +10,10 @@ import { type GatewayRole, isVoting } from '#domain/cluster/gateway-role.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { ObservedCluster, ObservedMember } from './observed-cluster.ts';
 
-/** `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `free`: the witness's seat is vacated. */
+/**
+ * `spare`: a non-voting gateway takes over. `token`: a new gateway joins. `out`: the old member is removed.
+ * `votes`: all voters become active. `free`: the witness's seat is vacated.
+ */
 export type ReplacementStep = 'spare' | 'token' | 'out' | 'votes' | 'free' | 'witness-token';
 
 export interface ReplacementPlan {
@@ -28,13 +31,17 @@ export type ReplacementStage =
   | { readonly stage: 'catches-up'; readonly name: string; readonly behind: number | null }
   /** The member can be removed now. Removing a witness may leave a pair. */
   | { readonly stage: 'remove' }
-  /** `waitsFor` describes what the cluster is waiting for; empty if only voters are missing. */
+  /**
+   * `there` of the `count` required voters are active. `waitsFor` describes what the cluster is waiting for;
+   * empty if only voters are missing.
+   */
   | { readonly stage: 'votes'; readonly there: number; readonly count: number; readonly waitsFor: string }
   | { readonly stage: 'done' };
 
 export interface ReplacementProgress extends ReplacementPlan {
   /** Index of the current step; the number of steps when all are done. */
   readonly at: number;
+  /** The current stage. */
   readonly now: ReplacementStage;
 }
 

@@ -98,7 +98,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     changesKeys: ClusterKeyRing.changesKeys,
     timing: { checkpointEvents: settings.cluster.log.checkpointEvents },
     ...(params.standby === null ? {} : { ackWait: { standby: params.standby } }),
-    ackImmediately: params.ackAtOnce,
+    ackImmediately: params.ackImmediately,
   });
   onFormatChanged = () => void reopenIfNewer();
   onFormatChanged(); // Events also arrive while the log is opening.
@@ -265,7 +265,7 @@ function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
     null;
   const awaitedStandby = mode === 'voter' ? standby : null;
   const key = [role, awaitedStandby, ...endpoints].join(' ');
-  return { mode, endpoints, standby: awaitedStandby, ackAtOnce: role === 'standby' || isSwitching, key };
+  return { mode, endpoints, standby: awaitedStandby, ackImmediately: role === 'standby' || isSwitching, key };
 }
 
 /** Whether the log's member list is current. During admission, and while a generation starts or is adopted, only the file's is. */

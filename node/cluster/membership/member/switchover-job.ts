@@ -27,7 +27,7 @@ export interface Switchover {
   readonly givenUp: string;
 }
 
-/** The switchover that the last role change belongs to, provided that it is in progress or was the last thing to happen. */
+/** The switchover that the last role change belongs to, if it is in progress or was undone by the latest event. */
 export function findSwitchover(stored: readonly StoredEvent[], isRunning: boolean): Switchover | null {
   const last = isRunning ? stored.findLast(({ kind }) => kind === 'GatewayRoleChanged') : stored.at(-1);
   const event = last && decodeEvent<ClusterEvent>(clusterDecider, last);

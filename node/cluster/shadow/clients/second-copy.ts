@@ -24,7 +24,7 @@ export interface SecondCopy {
   accepting(): boolean;
   /** Startup check: `accepting` is up to date, and a message would get its copy if one is required. */
   isReady(): Promise<boolean>;
-  /** True while a copy is required and no other gateway responds, or `peer` does not. Never rejects. */
+  /** True while a copy is required but no gateway is available to store it, or `peer` is down. Never rejects. */
   lacksHolder(): Promise<boolean>;
   /** The hook for `SpoolWriter.commit`, which rejects with SpoolError `not-copied`. Null if no copy is needed. */
   spoolingHook(spoolId: string): SpoolingHook | null;

@@ -71,7 +71,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
   const { layout, store, getOwnerNotes, log } = ports;
   let readyFolderSync: Promise<FolderSync> | null = null;
   /** A repeated request must not move a message that is being moved. */
-  const moving = new Lock();
+  const moveLock = new Lock();
 
   const getCopyIds = (owner: string, epoch: number): ReadonlySet<string> =>
     store.listEpochs(owner).find((stored) => stored.epoch === epoch)?.ids ?? new Set();
@@ -145,11 +145,12 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
     async adopt(owner, epoch, state) {
       const ids = await findAdoptable(owner, epoch, state);
       if (ids.length === 0) return;
-      const messages = await moving.run(() => moveAdmitted(owner, epoch, ids, state.epoch));
-      if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'messages of another gateway adopted');
+      const adoptedCount = await moveLock.run(() => moveAdmitted(owner, epoch, ids, state.epoch));
+      if (adoptedCount > 0)
+        log.warn({ owner, epoch, mails: adoptedCount }, 'messages of another gateway adopted');
     },
     take: (owner, ids) =>
-      moving.run(async () => {
+      moveLock.run(async () => {
         for (const { epoch, ids: storedIds } of store.listEpochs(owner)) {
           for (let attempt = 0; attempt < ADMIT_ATTEMPTS && ids.some((id) => storedIds.has(id)); attempt++) {
             if (attempt > 0) await sleep(ADMIT_PAUSE_MS);
@@ -164,7 +165,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
         return taken;
       }),
     async close() {
-      await moving.idle();
+      await moveLock.idle();
       await (await readyFolderSync)?.close();
     },
   };

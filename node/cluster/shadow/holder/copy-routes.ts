@@ -149,8 +149,10 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const notes = getOwnerNotes(owner);
     returnEpochs.set(owner, epoch);
     const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(owner))
-      if (stored.epoch < epoch) for (const id of stored.ids) storedIds.add(id);
+    for (const stored of store.listEpochs(owner)) {
+      if (stored.epoch >= epoch) continue;
+      for (const id of stored.ids) storedIds.add(id);
+    }
     const presentIds = ids.filter((id) => storedIds.has(id));
     await notes.recordAdopted(presentIds, epoch, ports.self());
     const adopted = notes.adoptedSince(since, ids);
@@ -163,15 +165,15 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   /** Responds with 503 unless this gateway currently decides about these messages. */
   async function handleGrant(
     holder: string,
-    { of, epoch, ids }: Request<ShadowPort['grant']>,
+    { of: owner, epoch, ids }: Request<ShadowPort['grant']>,
     copyEpoch: number,
   ): Promise<Response<'grant'>> {
-    const state = takeover.getSpoolState(of);
+    const state = takeover.getSpoolState(owner);
     const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isClaimant || (returnEpochs.get(of) ?? 0) > epoch) return UNAVAILABLE;
-    const notes = getOwnerNotes(of);
+    if (!isClaimant || (returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
+    const notes = getOwnerNotes(owner);
     const storedIds = new Set<string>();
-    for (const stored of store.listEpochs(of)) for (const id of stored.ids) storedIds.add(id);
+    for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
     const granted = ids.filter(
       (id) => !storedIds.has(id) && (notes.getAdopter(id, copyEpoch) ?? holder) === holder,
     );
@@ -182,14 +184,14 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
 
   /** Responds with 503 until the takeover has processed all local copies of these messages. */
   async function handleTakenOverQuery({
-    of,
+    of: owner,
     since,
     ids,
   }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
-    const isStored = (id: string): boolean => store.listEpochs(of).some((stored) => stored.ids.has(id));
+    const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
     if (ids.some(isStored)) return UNAVAILABLE;
     // The gateway that first took a message over may since have been removed, along with its notes.
-    const notes = getOwnerNotes(of);
+    const notes = getOwnerNotes(owner);
     const taken = ids.filter(
       (id) => notes.getAdopter(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
     );
@@ -220,6 +222,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     async progress({ progress }, { from }) {
       await getOwnerNotes(from).addProgress(progress);
     },
+    /** Lists the requester's copies that are stored here. */
     async held({ epoch }, { from, path }) {
       if (path[1] === 'all') {
         ports.onRestored();

@@ -42,7 +42,7 @@ export function createHolderSide(
     return ownerNotes;
   };
   const self = (): string => view()?.self ?? '';
-  const adopter = createAdoption({
+  const adoption = createAdoption({
     layout,
     self,
     store,
@@ -76,7 +76,7 @@ export function createHolderSide(
     cluster,
     store,
     promises,
-    adopt: adopter.adopt,
+    adopt: adoption.adopt,
     recordPreviousClaimant,
     log,
   });
@@ -91,7 +91,7 @@ export function createHolderSide(
     nowMs: Date.now,
     listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
     canClaim: promises.canClaim,
-    take: adopter.take,
+    take: adoption.take,
     async returnToOwner(owner, ids) {
       await relinquish(ids);
       await store.discard(owner, ids);
@@ -111,7 +111,7 @@ export function createHolderSide(
       takeover,
       standby,
       promises,
-      adoption: adopter,
+      adoption,
       ...ownerCallbacks,
     }),
     async sweepNotes() {
@@ -119,7 +119,7 @@ export function createHolderSide(
     },
     async stop() {
       await standby.close();
-      await adopter.close();
+      await adoption.close();
       for (const ownerNotes of notes.values()) await ownerNotes.close();
       await store.close();
     },

@@ -82,6 +82,7 @@ export class OwnerNotes {
     return this.#unclaimed;
   }
 
+  /** Whether the owner asks for unclaimed adoptions, which earlier releases do not. */
   get ownerChecks(): boolean {
     return this.#ownerChecks;
   }

@@ -77,7 +77,7 @@ export interface Copier {
 
 export function createCopier(ports: CopierPorts): Copier {
   const { nowNs, prefersSpeed = () => false } = ports;
-  const request = createCopySender(ports.client);
+  const sendCopy = createCopySender(ports.client);
   const backoffUntil = new Map<string, bigint>();
   const rejectsUntil = new Map<string, bigint>();
   const unresponsiveSince = new Map<string, bigint>();
@@ -97,7 +97,7 @@ export function createCopier(ports: CopierPorts): Copier {
     return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS);
   }
 
-  function candidates(purpose: CopyPurpose): string[] {
+  function listCandidates(purpose: CopyPurpose): string[] {
     const view = ports.view();
     if (view === null) return [];
     return rankHolders(view, isBackingOff).filter((node) => ports.canHold(node) && shouldTry(node, purpose));
@@ -106,13 +106,13 @@ export function createCopier(ports: CopierPorts): Copier {
   async function put(
     copy: Omit<CopyRequest, 'epoch' | 'body'>,
     body: () => Uint8Array | Readable,
-  ): Promise<'copied' | 'rejected' | 'still-there' | 'failed' | 'silent' | 'unsent' | 'deposed'> {
+  ): Promise<'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'silent' | 'unsent' | 'deposed'> {
     const epoch = ports.epoch();
     if (epoch === null) return 'rejected';
     try {
-      const response = await request({ ...copy, epoch, body: body() });
+      const response = await sendCopy({ ...copy, epoch, body: body() });
       if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
-      if (response.status === STATUS_IN_LOCAL_SPOOL) return 'still-there';
+      if (response.status === STATUS_IN_LOCAL_SPOOL) return 'in-local-spool';
       if (response.status === 409) {
         const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
         if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
@@ -131,7 +131,7 @@ export function createCopier(ports: CopierPorts): Copier {
   }
 
   return {
-    canCopy: () => candidates('repair').length > 0,
+    canCopy: () => listCandidates('repair').length > 0,
     async copy(spoolId, sizeBytes, body, purpose) {
       const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
       const deadlineNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
@@ -139,7 +139,7 @@ export function createCopier(ports: CopierPorts): Copier {
       const tried = new Set<string>();
       let mayExist = false;
       while (remainingMs() > 0) {
-        const holders = candidates(purpose).filter((candidate) => !isPostponed(candidate, spoolId));
+        const holders = listCandidates(purpose).filter((candidate) => !isPostponed(candidate, spoolId));
         const node = holders.find(
           (candidate) => !tried.has(candidate) && !ports.isDiscarding(candidate, spoolId),
         );
@@ -160,7 +160,7 @@ export function createCopier(ports: CopierPorts): Copier {
           return { holder: node };
         }
         if (outcome === 'deposed') return outcome;
-        if (outcome === 'still-there') {
+        if (outcome === 'in-local-spool') {
           postpone(`${node} ${spoolId}`);
           continue;
         }

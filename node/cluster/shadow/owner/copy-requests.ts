@@ -66,10 +66,10 @@ export function createCopySender(
   }
 
   /** Returns the responses in the order of the group. */
-  async function sendBatch(group: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
-    const { node, epoch } = group[0]!.copy;
-    const body = Buffer.concat(group.map(({ bytes }) => bytes));
-    const copies = group.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
+  async function sendBatch(batch: readonly QueuedCopy[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
+    const { node, epoch } = batch[0]!.copy;
+    const body = Buffer.concat(batch.map(({ bytes }) => bytes));
+    const copies = batch.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
     const response = await client.request(node, {
       method: 'POST',
       path: '/shadow/copies',
@@ -79,22 +79,22 @@ export function createCopySender(
     });
     if (response.status === 404) {
       noBatchingUntilMs.set(node, performance.now() + NO_BATCHING_MS);
-      return group.map(({ copy }) => sendSingle(copy));
+      return batch.map(({ copy }) => sendSingle(copy));
     }
-    if (response.status !== 204) return group.map(() => response);
+    if (response.status !== 204) return batch.map(() => response);
     const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
     // 500 is an internal error on the holder, which may or may not have stored the copy.
-    return group.map((_, i) => ({ status: statuses[i] || 500, body: response.body }));
+    return batch.map((_, i) => ({ status: statuses[i] || 500, body: response.body }));
   }
 
   function send(key: string, queue: HolderQueue): void {
-    const group = queue.waiting;
+    const batch = queue.waiting;
     queue.cancel?.();
     Object.assign(queue, { waiting: [], waitingBytes: 0, cancel: null });
     queue.inFlight += 1;
     const responses =
-      group.length === 1 ? sendSingle(group[0]!.copy).then((response) => [response]) : sendBatch(group);
-    for (const [i, { resolve }] of group.entries()) resolve(responses.then((results) => results[i]!));
+      batch.length === 1 ? sendSingle(batch[0]!.copy).then((response) => [response]) : sendBatch(batch);
+    for (const [i, { resolve }] of batch.entries()) resolve(responses.then((results) => results[i]!));
     const onSettled = (): void => {
       queue.inFlight -= 1;
       if (queue.waiting.length > 0) send(key, queue);

@@ -236,7 +236,7 @@ export class Drain {
     this.#blockedReason = `${this.#ports.getNodeName(holder)} holds message copies and is not responding`;
   }
 
-  /** The removed holder may have taken the messages and passed them on. Returns null to retry. */
+  /** The removed holder may have taken the messages and passed them on. Returns null if it must be retried. */
   async #queryAfterHolderRemoval({ holder, ids }: Handover): Promise<readonly string[] | null> {
     this.#holderRemovedMs ??= performance.now();
     const taken = await this.#ports.querySuccessors(holder, ids);
@@ -279,8 +279,8 @@ function findIdleMessages(
   const { deferred, fresh } = listQueue(layout);
   const toSpoolIds = (queueIds: readonly string[]): Set<string> =>
     new Set(queueIds.flatMap((queueId) => extractSpoolId(queueId) ?? []));
-  const deferredIds = (isHeld: boolean): string[] =>
-    deferred.flatMap((entry) => (Boolean(entry.held) === isHeld ? [entry.queueId] : []));
+  const deferredIds = (isOnHold: boolean): string[] =>
+    deferred.flatMap((entry) => (Boolean(entry.held) === isOnHold ? [entry.queueId] : []));
   return toSpoolIds(deferredIds(true))
     .intersection(queued)
     .union(quarantined)

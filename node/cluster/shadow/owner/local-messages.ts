@@ -1,7 +1,7 @@
 /**
  * Lists the messages that still have files on this gateway, using file names only.
  *
- * A message moves from `incoming` to `ready`, then to the queue or `hold`, and from `hold` back to `ready`. The
+ * A message moves from `incoming` to `ready`, then to the queue or the quarantine, and from there to `ready`. The
  * directories are read in that order, so a message that moves meanwhile is seen in one or the other. To be sure that a
  * message is done, list twice.
  */
@@ -58,7 +58,7 @@ export interface MessageLocations {
 export async function listMessageLocations(layout: Layout): Promise<MessageLocations> {
   const collectIds = async (...folders: string[]): Promise<Set<string>> =>
     new Set((await Promise.all(folders.map(listSpoolIds))).flat());
-  // Read in the order in which messages move, so that a moving one is seen twice and never missed. From `hold` it
+  // Read in the order in which messages move, so that a moving one is seen twice and never missed. From the quarantine it
   // returns to the pipeline.
   const quarantined = await collectIds(layout.spoolQuarantine);
   const inPipeline = await collectIds(...incomingFolders(layout), layout.spoolReady);

@@ -20,6 +20,7 @@ export interface OperatorActions {
   readonly released: readonly string[];
 }
 
+/** `HeldMail…` events concern quarantined messages. */
 const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>([
   'HeldMailDropped',
   'HeldMailReturned',
@@ -49,7 +50,8 @@ export async function loadOperatorActions(
       if (queueIdDigest(part) !== queueIdDigest(buildQueueId(spoolId, 0, recipients))) continue;
     }
     const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
-    const outcome = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';
+    const removal = isDeleted ? 'deleted' : 'bounced';
+    const outcome = type === 'HeldMailReleased' ? 'released' : removal;
     for (const address of recipients) outcomes.set(address, outcome);
   }
   const recipientsWith = (outcome: string): string[] =>

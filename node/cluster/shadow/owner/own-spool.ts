@@ -55,9 +55,9 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
     epoch: number,
     ids: readonly string[],
   ) => Promise<{ readonly ids: readonly string[]; readonly claimants: readonly string[] } | null>;
-  /** Returns which of these messages of the removed gateway `of` were taken over. Null until every gateway can respond. */
+  /** Returns which of these messages of the removed gateway were taken over. Null until every gateway can respond. */
   readonly queryTakenOver: (
-    of: string,
+    formerNode: string,
     since: number,
     ids: readonly string[],
   ) => Promise<readonly string[] | null>;
@@ -381,7 +381,7 @@ export class OwnSpool {
     const adopted = new Set<string>();
     const unresponsive: string[] = [];
     const queried = new Set<string>();
-    for (const node of this.#claimants(returning.claimants, queried)) {
+    for (const node of this.#unqueriedClaimants(returning.claimants, queried)) {
       const response = await this.#ports.queryAdopted(node, returning.since, epoch, oldIds);
       if (response === null) unresponsive.push(node);
       for (const id of response?.ids ?? []) adopted.add(id);
@@ -397,8 +397,9 @@ export class OwnSpool {
     return adopted;
   }
 
-  *#claimants(known: readonly string[], queried: Set<string>): Generator<string> {
-    for (let candidates = known; ; ) {
+  *#unqueriedClaimants(known: readonly string[], queried: Set<string>): Generator<string> {
+    let candidates = known;
+    for (;;) {
       const next = candidates.find((node) => !queried.has(node));
       if (next === undefined) return;
       queried.add(next);

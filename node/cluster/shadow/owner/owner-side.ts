@@ -137,8 +137,10 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     canDecide: () => epoch() !== null && !ownSpool.isReturning,
     mayBeMissing: (node, id) => ownSpool.isDropped(id) || !restored.isSettled(node),
     partsOnHold: () => listPartsOnHold(layout, (queueId) => drain.isHolding(queueId)),
-    hasOperatorActions: async (id) =>
-      Object.values(await loadOperatorActions(ports.ledger, id)).flat().length > 0,
+    async hasOperatorActions(id) {
+      const actions = await loadOperatorActions(ports.ledger, id);
+      return Object.values(actions).flat().length > 0;
+    },
     relinquish: (ids) => ownSpool.relinquish(ids),
     onPossibleDuplicates: holderCallbacks.onPossibleDuplicates,
     onSettled: () => reconcile.scheduleReconcile(),

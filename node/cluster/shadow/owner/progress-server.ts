@@ -39,13 +39,14 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   let outcomeTimer: NodeJS.Timeout | undefined;
 
   function isOnlyQueued(spoolId: string): boolean {
-    const { held, delivered, left } = registry.get(spoolId)!;
-    return !held && delivered.size + left.size === 0;
+    const { held: wasQuarantined, delivered, left } = registry.get(spoolId)!;
+    return !wasQuarantined && delivered.size + left.size === 0;
   }
 
   /** Most messages are delivered before then, and their holder never needs the outcome. */
   function scheduleOutcome(spoolId: string): void {
-    if (decided.push(spoolId) > 1) return;
+    decided.push(spoolId);
+    if (decided.length > 1) return;
     outcomeTimer = setTimeout(() => {
       for (const id of decided) reconcile.sendProgress(id);
       decided = [];

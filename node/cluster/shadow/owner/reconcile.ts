@@ -219,9 +219,11 @@ export class CopyReconciler {
     const { registry, view, nowNs } = this.#ports;
     const alive = new Set(view()?.members.flatMap((member) => (member.alive ? [member.node] : [])));
     const beforeNs = nowNs() - BigInt(UNCOPIED_GRACE_MS) * NS_PER_MS;
-    return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) =>
-      (holder === null ? sinceNs < beforeNs || this.#lostHolders.has(id) : !alive.has(holder)) ? [id] : [],
-    );
+    return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) => {
+      const isUncopied =
+        holder === null ? sinceNs < beforeNs || this.#lostHolders.has(id) : !alive.has(holder);
+      return isUncopied ? [id] : [];
+    });
   }
 
   lacksOriginal(id: string): boolean {

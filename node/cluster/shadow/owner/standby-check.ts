@@ -115,7 +115,8 @@ export class StandbyCheck {
   get openUntilNs(): bigint {
     let untilNs = FOREVER_NS;
     for (const { check, isStandby } of this.#possibleAdopters()) {
-      const knownNs = check.listed.size > 0 ? 0n : isStandby ? check.knownUntilNs : FOREVER_NS;
+      const validUntilNs = isStandby ? check.knownUntilNs : FOREVER_NS;
+      const knownNs = check.listed.size > 0 ? 0n : validUntilNs;
       const deadNs = this.#presumedDeadUntilNs(check);
       const openNs = knownNs > deadNs ? knownNs : deadNs;
       if (openNs < untilNs) untilNs = openNs;
@@ -217,7 +218,8 @@ export class StandbyCheck {
           local === 'unknown' || remote === 'unknown'
             ? haveHoldsChanged(wasOnHold, onHold.get(id)) || (await hasOperatorActions(id))
             : isAhead(local, remote, wasOnHold);
-        (shouldKeep ? keptIds : relinquishedIds).push(id);
+        if (shouldKeep) keptIds.push(id);
+        else relinquishedIds.push(id);
       }
     }
     if (relinquishedIds.length > 0) await relinquish(relinquishedIds);

@@ -114,7 +114,10 @@ export async function readMessageStates(
   ids: readonly string[],
   isHeldByDrain: (queueId: string) => boolean,
 ): Promise<MessageState[]> {
-  const live = (await listLocalMessages(layout)).live.union((await listLocalMessages(layout)).live);
+  // Scan twice, because one scan can miss a message that is moving.
+  const firstScan = await listLocalMessages(layout);
+  const secondScan = await listLocalMessages(layout);
+  const live = firstScan.live.union(secondScan.live);
   const waiting = listWaitingMessages(layout);
   const onHold = listPartsOnHold(layout, isHeldByDrain);
   return ids.map((id) => {

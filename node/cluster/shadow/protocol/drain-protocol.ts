@@ -16,7 +16,10 @@ const count = z.number().int().nonnegative();
 export const drainStateSchema = z.object({
   /** The gateway accepts no mail and is handing over its messages. */
   draining: z.boolean(),
-  /** Messages remaining here, in total and by location. A message can be in two locations. */
+  /**
+   * Messages remaining here: in total, in the pipeline (`inLine`), queued and quarantined (`held`). A message
+   * can be in two locations.
+   */
   left: count,
   inLine: count,
   queued: count,

@@ -5,7 +5,7 @@
  * Times use this machine's monotonic clock (`process.hrtime.bigint()`), which restarts at each boot. The file therefore
  * records the boot id, and a file from another boot counts as a closed fence.
  *
- * A lease renewal only extends the time, every few seconds, and is not written. `send` fetches it as an `FenceExtension`,
+ * A lease renewal only extends the time, every few seconds, and is not written. `send` fetches it as a `FenceExtension`,
  * which is valid for one edition of the file. Any other change creates a new edition and so invalidates earlier
  * extensions.
  */

@@ -46,6 +46,7 @@ export type ProgressNotification =
       readonly spoolId: string;
       readonly recipients: readonly DecidedRecipient[];
       readonly queued: readonly string[];
+      /** Part of the message was quarantined. */
       readonly held: boolean;
       /** The encrypted outcome and notices, for the holder (progress.ts). */
       readonly markers?: readonly string[];
@@ -69,6 +70,7 @@ export type ProgressNotification =
 
 /** For `send` and `protect`. */
 export interface ProgressCalls {
+  /** Reports a batch of progress notifications. */
   news(request: { news: readonly ProgressNotification[] }): void;
   verdicts(request: { ids: readonly string[] }): VerdictsReply;
   /** Fetches the fence extension (fence-file.ts). */

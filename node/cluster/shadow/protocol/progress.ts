@@ -1,7 +1,8 @@
 /**
  * A message's progress, as its owner reports it to the holder of its copy. Pure.
  *
- * Besides queue ids, `left` carries markers, because earlier releases reject unknown fields but store and ignore these.
+ * `left` lists the ids of entries that have left the queue. It also carries markers, because
+ * earlier releases reject unknown fields but store and ignore these.
  * Markers contain a space, which no queue id does.
  */
 import type { Progress } from './shadow-protocol.ts';

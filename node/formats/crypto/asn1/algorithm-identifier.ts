@@ -16,8 +16,8 @@ export function algorithm(dotted: string, parameters: Der | 'absent' | 'null'): 
   return sequence(oid(dotted), parameters === 'null' ? asn1Null() : parameters);
 }
 
-export function readAlgorithm(from: BerCursor): AlgorithmIdentifier {
-  const fields = from.sequence();
+export function readAlgorithm(cursor: BerCursor): AlgorithmIdentifier {
+  const fields = cursor.sequence();
   const dotted = fields.oid();
   const parameters = fields.atEnd ? null : fields.next().raw;
   fields.finish();

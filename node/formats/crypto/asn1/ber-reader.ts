@@ -59,9 +59,9 @@ export class BerElement {
     return (this.tag & CONSTRUCTED) !== 0;
   }
 
-  /** True for [number] of the context-specific class, primitive or constructed. */
-  isContext(number: number): boolean {
-    return (this.tag | CONSTRUCTED) === contextTag(number, true);
+  /** True for [tagNumber] of the context-specific class, primitive or constructed. */
+  isContext(tagNumber: number): boolean {
+    return (this.tag | CONSTRUCTED) === contextTag(tagNumber, true);
   }
 
   /** A cursor over the elements inside. */
@@ -165,10 +165,10 @@ export class BerCursor {
       : null;
   }
 
-  /** The next element if it is [number] of the context-specific class, else null. */
-  optionalContext(number: number): BerElement | null {
+  /** The next element if it is [tagNumber] of the context-specific class, else null. */
+  optionalContext(tagNumber: number): BerElement | null {
     const found = this.peek;
-    return found !== null && (found | CONSTRUCTED) === contextTag(number, true) ? this.next() : null;
+    return found !== null && (found | CONSTRUCTED) === contextTag(tagNumber, true) ? this.next() : null;
   }
 
   sequence(): BerCursor {

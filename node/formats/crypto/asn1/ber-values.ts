@@ -38,8 +38,9 @@ const GENERALIZED_TIME =
 const TIME_BYTES_MAX = 32;
 
 export function decodeTime(tag: number, content: Uint8Array): number {
-  const pattern = tag === TAG.utcTime ? UTC_TIME : tag === TAG.generalizedTime ? GENERALIZED_TIME : null;
-  if (pattern === null || content.length > TIME_BYTES_MAX) throw new Asn1Error('malformed', 'not a time');
+  const isTime = tag === TAG.utcTime || tag === TAG.generalizedTime;
+  if (!isTime || content.length > TIME_BYTES_MAX) throw new Asn1Error('malformed', 'not a time');
+  const pattern = tag === TAG.utcTime ? UTC_TIME : GENERALIZED_TIME;
   const match = pattern.exec(Buffer.from(content).toString('latin1'));
   if (match === null) throw new Asn1Error('malformed', 'not a time');
   const [encodedYear = 0, month = 0, day = 0, hour = 0, minute = 0] = match.slice(1, 6).map(Number);

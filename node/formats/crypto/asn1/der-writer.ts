@@ -46,11 +46,11 @@ export function setOf(elements: readonly Der[], tag: number = TAG.set): DerNode 
   return tlv(tag, ...elements.map(encodeDer).sort(Buffer.compare));
 }
 
-export const explicit = (number: number, der: Der): DerNode => tlv(contextTag(number, true), der);
+export const explicit = (tagNumber: number, der: Der): DerNode => tlv(contextTag(tagNumber, true), der);
 
-/** Retags a node as [number] IMPLICIT. A constructed node stays constructed. */
-export function implicit(number: number, node: DerNode): DerNode {
-  return { ...node, tag: contextTag(number, (node.tag & CONSTRUCTED) !== 0) };
+/** Retags a node as [tagNumber] IMPLICIT. A constructed node stays constructed. */
+export function implicit(tagNumber: number, node: DerNode): DerNode {
+  return { ...node, tag: contextTag(tagNumber, (node.tag & CONSTRUCTED) !== 0) };
 }
 
 /** An object identifier given as dotted text. */

@@ -25,6 +25,6 @@ export const TAG = {
 export const CONSTRUCTED = 0x20;
 
 /** Identifier octet of a context-specific tag; numbers above 30 do not occur in what we write. */
-export function contextTag(number: number, constructed: boolean): number {
-  return 0x80 | (constructed ? CONSTRUCTED : 0) | number;
+export function contextTag(tagNumber: number, constructed: boolean): number {
+  return 0x80 | (constructed ? CONSTRUCTED : 0) | tagNumber;
 }

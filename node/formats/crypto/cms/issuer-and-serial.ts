@@ -1,5 +1,5 @@
 /**
- * Names of a certificate inside CMS: issuer and serial number, or subject key identifier (RFC 5652 §5.3, §6.2.1).
+ * Identifiers of a certificate in CMS: issuer and serial number, or subject key identifier (RFC 5652 §5.3, §6.2.1).
  */
 import { createHash } from 'node:crypto';
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -40,9 +40,9 @@ export function candidateKeyIds(certificate: X509Certificate): readonly Uint8Arr
   const { spki, extensions } = certificate;
   const declared = extensions.subjectKeyId ? [extensions.subjectKeyId] : [];
   const computed = [spki, extractKeyBits(spki)].map((octets) => createHash('sha1').update(octets).digest());
-  const all = [...declared, ...computed, keyIdentifier(spki)];
-  keyIds.set(certificate, all);
-  return all;
+  const candidates = [...declared, ...computed, keyIdentifier(spki)];
+  keyIds.set(certificate, candidates);
+  return candidates;
 }
 
 /** Whether a recipient entry is for the key of this certificate. */

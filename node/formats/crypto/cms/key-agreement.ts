@@ -70,8 +70,7 @@ const SEND_SCHEMES = {
 } as const;
 
 export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: number): SendAgreement {
-  const wrapOid =
-    contentKeyBytes === 32 ? OID.aes256Wrap : contentKeyBytes === 24 ? OID.aes192Wrap : OID.aes128Wrap;
+  const wrapOid = Object.keys(WRAPS).find((id) => WRAPS[id]?.keyBytes === contentKeyBytes) ?? OID.aes128Wrap;
   const wrapIdentifier = encodeDer(algorithm(wrapOid, 'absent'));
   const oid = SEND_SCHEMES[kind];
   const { cipher, keyBytes } = WRAPS[wrapOid] as Wrap;

@@ -83,9 +83,9 @@ export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
   const wrapped = fields.octets();
   fields.finish();
   const wrap = WRAPS[readBer(wrapIdentifier).children().oid()];
-  const set = Object.keys(KEMS).find((type) => KEMS[type] === kem);
-  const text = `${set?.toUpperCase() ?? kem}, AES-${kekBytes * 8} key wrap`;
-  if (hash === undefined || wrap?.keyBytes !== kekBytes || set === undefined) {
+  const parameterSet = Object.keys(KEMS).find((type) => KEMS[type] === kem);
+  const text = `${parameterSet?.toUpperCase() ?? kem}, AES-${kekBytes * 8} key wrap`;
+  if (hash === undefined || wrap?.keyBytes !== kekBytes || parameterSet === undefined) {
     return { name, ciphertext, text, unwrap: null };
   }
   return {

@@ -76,10 +76,10 @@ export function readSigned(source: SignedSource): SignedReport {
   };
   const complete = parse(source, parsed);
   const { contentType, embedded, certificates, crls } = parsed;
-  const facts = { complete, contentType, embedded, certificates, crls };
-  if (!complete) return { ...facts, problem: 'malformed', signers: [] };
+  const summary = { complete, contentType, embedded, certificates, crls };
+  if (!complete) return { ...summary, problem: 'malformed', signers: [] };
   const signers = verifySigners(source, parsed);
-  return { ...facts, problem: findProblem(source, parsed, signers), signers };
+  return { ...summary, problem: findProblem(source, parsed, signers), signers };
 }
 
 function findProblem(
@@ -136,15 +136,15 @@ function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): v
 
 function readSets(stream: BerStream, parsed: Parsed): void {
   let budget = CERTIFICATE_SET_BYTES_MAX;
-  const read = (tag: number, into: Uint8Array[], max: number) => {
+  const read = (tag: number, target: Uint8Array[], max: number) => {
     if (stream.peek !== tag) return;
     stream.enter(tag);
     while (stream.peek !== null) {
       const isStandardType = stream.peek === TAG.sequence; // Attribute certificates and the like have tags of their own.
       const element = stream.element(budget);
       budget -= element.length;
-      if (isStandardType && into.length >= max) throw new Asn1Error('too-large', 'too many certificates');
-      if (isStandardType) into.push(element);
+      if (isStandardType && target.length >= max) throw new Asn1Error('too-large', 'too many certificates');
+      if (isStandardType) target.push(element);
     }
     stream.leave();
   };

@@ -40,9 +40,9 @@ function positionsByName(entries: readonly Uint8Array[]): Map<string | null, num
   const positions = new Map<string | null, number[]>();
   for (const [position, entry] of entries.entries())
     for (const name of entryNames(entry)) {
-      const all = positions.get(name) ?? [];
-      positions.set(name, all);
-      all.push(position);
+      const namePositions = positions.get(name) ?? [];
+      positions.set(name, namePositions);
+      namePositions.push(position);
     }
   return positions;
 }

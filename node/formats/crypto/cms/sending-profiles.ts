@@ -13,22 +13,26 @@ import { transportForCapability } from './choose-algorithms.ts';
 import { findExtensionCipher, findExtensionProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
 
-const list = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>
+const toCapabilities = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>
   nodes.map((node) => readAlgorithm(new BerCursor(encodeDer(node))));
 
-const rsa = (cipher: string): AlgorithmIdentifier[] =>
-  list(algorithm(cipher, 'absent'), transportIdentifier('rsa-oaep-sha256'), algorithm(OID.rsaPss, 'absent'));
+const rsaProfile = (cipher: string): AlgorithmIdentifier[] =>
+  toCapabilities(
+    algorithm(cipher, 'absent'),
+    transportIdentifier('rsa-oaep-sha256'),
+    algorithm(OID.rsaPss, 'absent'),
+  );
 
 /** `automatic` adds no capabilities. */
 export const PROFILE_CAPABILITIES: Readonly<Record<BuiltInProfile, readonly AlgorithmIdentifier[]>> = {
   automatic: [],
-  strong: rsa(OID.aes256Gcm),
-  compatible: list(algorithm(OID.aes256Cbc, 'absent')),
+  strong: rsaProfile(OID.aes256Gcm),
+  compatible: toCapabilities(algorithm(OID.aes256Cbc, 'absent')),
   // BDEW, "Regelungen zum Übertragungsweg": RSASSA-PSS and RSAES-OAEP with SHA-256; AES-128-GCM, formerly AES-CBC.
-  'energy-market': rsa(OID.aes128Gcm),
-  'energy-market-cbc': rsa(OID.aes256Cbc),
+  'energy-market': rsaProfile(OID.aes128Gcm),
+  'energy-market-cbc': rsaProfile(OID.aes256Cbc),
   // In addition to what the partner announced (domain/pki/partners/partner.ts).
-  'post-quantum': list(...POST_QUANTUM.map((type) => algorithm(type, 'absent'))),
+  'post-quantum': toCapabilities(...POST_QUANTUM.map((type) => algorithm(type, 'absent'))),
 };
 
 /** Returns null for an unknown profile. */
@@ -39,9 +43,9 @@ export function findProfileCapabilities(name: ProfileName): readonly AlgorithmId
 
 /** Looks up a built-in capability by display name or object identifier. */
 export function findKnownCapability(nameOrOid: string): AlgorithmIdentifier | null {
-  const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
+  const ciphers = [...CIPHERS.keys()].flatMap((oid) => toCapabilities(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
-  const known = [...list(...oaep), ...all];
+  const known = [...toCapabilities(...oaep), ...ciphers];
   return known.find((item) => [item.oid, capabilityText(item)].includes(nameOrOid)) ?? null;
 }
 

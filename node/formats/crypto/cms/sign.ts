@@ -157,9 +157,9 @@ function versionAndDigests({ contentType, scheme }: SignRequest): DerNode[] {
 }
 
 function certificateSet({ certificate, otherCertificates }: SignRequest): DerNode {
-  const all = [certificate.der, ...otherCertificates];
-  const unique = all.filter(
-    (der, index) => all.findIndex((other) => Buffer.compare(der, other) === 0) === index,
+  const certificates = [certificate.der, ...otherCertificates];
+  const unique = certificates.filter(
+    (der, index) => certificates.findIndex((other) => Buffer.compare(der, other) === 0) === index,
   );
   return setOf(unique, contextTag(0, true));
 }

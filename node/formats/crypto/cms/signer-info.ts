@@ -49,7 +49,7 @@ export function readSignerInfo(raw: Uint8Array): SignerInfo {
   const signedAttributes = fields.optionalContext(0);
   const signatureAlgorithm = readAlgorithm(fields);
   const signature = fields.octets();
-  const timeStamps = lenient(fields.optionalContext(1) ?? undefined, readTimeStamps) ?? [];
+  const timeStamps = readLeniently(fields.optionalContext(1) ?? undefined, readTimeStamps) ?? [];
   fields.finish();
   const signed = signedAttributes === null ? null : readSignedAttributes(signedAttributes);
   return { name, digestAlgorithm, signatureAlgorithm, signature, signed, timeStamps };
@@ -83,10 +83,10 @@ function readSignedAttributes(element: BerElement): SignedAttributes {
     contentType: contentType.oid(),
     messageDigest: messageDigest.octets(),
     signingTimeMs: values.get(OID.signingTime)?.time() ?? null,
-    capabilities: lenient(values.get(OID.smimeCapabilities), readCapabilities),
+    capabilities: readLeniently(values.get(OID.smimeCapabilities), readCapabilities),
     encryptionKey:
-      lenient(values.get(OID.encryptionKeyPreference), readKeyPreference) ??
-      lenient(values.get(OID.microsoftEncryptionKeyPreference), readMicrosoftPreference),
+      readLeniently(values.get(OID.encryptionKeyPreference), readKeyPreference) ??
+      readLeniently(values.get(OID.microsoftEncryptionKeyPreference), readMicrosoftPreference),
     boundCertificate: readBinding(values),
   };
 }
@@ -117,7 +117,7 @@ export function attributeValues(element: BerElement): Map<string, BerElement> {
 const SINGLE_VALUED = new Set<string>([OID.contentType, OID.messageDigest, OID.signingTime]);
 
 /** Treats a malformed advisory attribute as absent. */
-function lenient<T>(value: BerElement | undefined, read: (value: BerElement) => T): T | null {
+function readLeniently<T>(value: BerElement | undefined, read: (value: BerElement) => T): T | null {
   return value === undefined ? null : readOrNull(() => read(value));
 }
 
@@ -140,7 +140,8 @@ function readBinding(values: Map<string, BerElement>): SignedAttributes['boundCe
   if (v2 === undefined && v1 === undefined) return null;
   const certId = ((v2 ?? v1) as BerElement).children().sequence().sequence();
   const hasAlgorithm = v2 !== undefined && certId.peek === TAG.sequence;
-  const hashOid = hasAlgorithm ? readAlgorithm(certId).oid : v2 !== undefined ? OID.sha256 : OID.sha1;
+  const defaultOid = v2 === undefined ? OID.sha1 : OID.sha256;
+  const hashOid = hasAlgorithm ? readAlgorithm(certId).oid : defaultOid;
   return { hashOid, hash: certId.octets() };
 }
 

@@ -116,6 +116,6 @@ const POST_QUANTUM: Readonly<Record<number, string>> = {
 
 export const postQuantumName = (algorithm: number): string | null => POST_QUANTUM[algorithm] ?? null;
 
-export function cipherNameById(number: number): string {
-  return Object.entries(enums.symmetric).find(([, value]) => value === number)?.[0] ?? `cipher ${number}`;
+export function cipherNameById(id: number): string {
+  return Object.entries(enums.symmetric).find(([, value]) => value === id)?.[0] ?? `cipher ${id}`;
 }

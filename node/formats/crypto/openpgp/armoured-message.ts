@@ -19,7 +19,7 @@ export function dearmour(message: Uint8Array): Uint8Array {
   return blocks[0].binary;
 }
 
-/** The armour is not in the form that programs write. `dearmour` decides whether it is valid. */
+/** The armour is not in the usual form. `dearmour` decides whether it is valid. */
 export class IrregularArmourError extends Error {}
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';

@@ -21,12 +21,12 @@ export const BLOCK_BYTES_MAX = 64 * 1024;
 export function* splitIntoBlocks(chunks: Iterable<Uint8Array>): Generator<Buffer> {
   for (const chunk of chunks) {
     const buffer = asBuffer(chunk);
-    for (let at = 0; at < buffer.length; at += BLOCK_BYTES_MAX)
-      yield buffer.subarray(at, at + BLOCK_BYTES_MAX);
+    for (let offset = 0; offset < buffer.length; offset += BLOCK_BYTES_MAX)
+      yield buffer.subarray(offset, offset + BLOCK_BYTES_MAX);
   }
 }
 
-/** Reads data in portions of the caller's choice. */
+/** Reads chunked data in blocks of any size. */
 export class ChunkReader {
   readonly #chunks: Iterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array(0);
@@ -46,11 +46,11 @@ export class ChunkReader {
 
   /** Overwrites all of `target` and returns it. The caller must know that enough data remains. */
   fill(target: Buffer): Buffer {
-    for (let at = 0; at < target.length; ) {
+    for (let offset = 0; offset < target.length; ) {
       if (this.isAtEnd) throw new RangeError('the data is shorter than on its first reading');
-      const taken = this.#rest.subarray(0, target.length - at);
-      target.set(taken, at);
-      at += taken.length;
+      const taken = this.#rest.subarray(0, target.length - offset);
+      target.set(taken, offset);
+      offset += taken.length;
       this.#rest = this.#rest.subarray(taken.length);
     }
     return target;

@@ -102,7 +102,7 @@ async function inflate(
 ): Promise<void> {
   async function feed(): Promise<void> {
     for (const chunk of body) {
-      await new Promise((resolve) => inflater.write(chunk, resolve)); // One at a time, since it is borrowed.
+      await new Promise((resolve) => inflater.write(chunk, resolve)); // One at a time, since the chunk's buffer is reused.
       if (inflater.destroyed) return;
     }
     inflater.end();

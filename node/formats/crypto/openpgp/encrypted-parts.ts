@@ -1,4 +1,4 @@
-/** What an OpenPGP message reveals without a key: its recipients and how its data is protected. */
+/** Parses the parts of an OpenPGP message that need no key: its recipients and how its data is protected. */
 import { concatChunks, sizeOf } from '#domain/formats/mime/text.ts';
 import { dearmour, dearmourChunks, IrregularArmourError } from './armoured-message.ts';
 import { IN_MEMORY_BYTES_MAX, type Source, toChunks } from './chunks.ts';

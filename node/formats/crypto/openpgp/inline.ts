@@ -40,9 +40,9 @@ export async function openInline(
   const [first] = blocks;
   if (!first) return null;
   const pieces: InlinePiece[] = [];
-  let at = 0;
+  let offset = 0;
   const pushTextUntil = (end: number): void => {
-    const between = text.subarray(at, end);
+    const between = text.subarray(offset, end);
     if (/\S/.test(between.toString('latin1'))) pieces.push({ kind: 'text', text: between });
   };
   const outside = text.toString('latin1', 0, first.start) + text.toString('latin1', first.end);
@@ -50,7 +50,7 @@ export async function openInline(
   for (const block of blocks.slice(0, BLOCKS_MAX)) {
     pushTextUntil(block.start);
     pieces.push(await openBlock(block, text.subarray(block.start, block.end), request, whole));
-    at = block.end;
+    offset = block.end;
   }
   pushTextUntil(text.length);
   return { pieces, whole };
@@ -70,9 +70,9 @@ function findInlineBlocks(text: string): InlineBlock[] {
   for (let begin = BEGIN_LINE.exec(text); begin; begin = BEGIN_LINE.exec(text)) {
     const isCleartext = begin[1] === 'SIGNED MESSAGE';
     const endLine = isCleartext ? '\n-----END PGP SIGNATURE-----' : '\n-----END PGP MESSAGE-----';
-    const at = text.indexOf(endLine, BEGIN_LINE.lastIndex);
-    if (at < 0) break;
-    const end = at + endLine.length;
+    const endLineIndex = text.indexOf(endLine, BEGIN_LINE.lastIndex);
+    if (endLineIndex < 0) break;
+    const end = endLineIndex + endLine.length;
     blocks.push({ kind: isCleartext ? 'cleartext' : 'message', start: begin.index, end });
     BEGIN_LINE.lastIndex = end;
   }

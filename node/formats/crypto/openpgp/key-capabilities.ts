@@ -19,9 +19,9 @@ export interface KeyCapabilities {
   readonly encrypt: KeyCapability;
 }
 
-type Part = Key | Subkey;
+type KeyOrSubkey = Key | Subkey;
 /** The part of the key that would be used; rejects when there is none. */
-type SelectKey = (date: Date, settings: Config) => Promise<Part>;
+type SelectKey = (date: Date, settings: Config) => Promise<KeyOrSubkey>;
 
 /** Throws `malformed` or `too-large`. */
 export async function getKeyCapabilities(publicKey: Uint8Array, atMs: number): Promise<KeyCapabilities> {
@@ -47,7 +47,7 @@ export async function getOwnKeyCapabilities(
   const date = validationTime(atMs);
   const requireSecret = async (
     capability: KeyCapability,
-    selectPart: () => Promise<Part>,
+    selectPart: () => Promise<KeyOrSubkey>,
   ): Promise<KeyCapability> => {
     if (!capability.can || secretParts.includes((await selectPart()).getFingerprint())) return capability;
     return { can: false, reason: 'elsewhere' };
@@ -63,7 +63,7 @@ async function checkCapability(
   date: Date,
   expiryTimes: readonly number[],
 ): Promise<KeyCapability> {
-  const trySelect = (at: Date, settings: Config): Promise<Part | null> =>
+  const trySelect = (at: Date, settings: Config): Promise<KeyOrSubkey | null> =>
     select(at, settings).catch(() => null);
   if (await trySelect(date, config)) return { can: true };
   const weak = await trySelect(date, LENIENT_CONFIG);

@@ -57,16 +57,21 @@ function signedPart(packet: Uint8Array): Buffer {
   return Buffer.concat([body.subarray(0, unhashedAt), body.subarray(restAt)]);
 }
 
-const { signature: KIND } = enums;
-const CERTIFICATIONS = [KIND.certGeneric, KIND.certPersona, KIND.certCasual, KIND.certPositive];
+const { signature: SIGNATURE_TYPE } = enums;
+const CERTIFICATIONS = [
+  SIGNATURE_TYPE.certGeneric,
+  SIGNATURE_TYPE.certPersona,
+  SIGNATURE_TYPE.certCasual,
+  SIGNATURE_TYPE.certPositive,
+];
 
 /** The self-signature types of each part (RFC 9580 §5.2.1). `binds` are those that bind the part to the key. */
 const SELF_SIGNATURE_TYPES: Readonly<
   Record<number, { readonly binds: readonly number[]; readonly others: readonly number[] }>
 > = {
-  [TAG.publicKey]: { binds: [KIND.key], others: [KIND.keyRevocation] },
-  [TAG.userId]: { binds: CERTIFICATIONS, others: [KIND.certRevocation] },
-  [TAG.publicSubkey]: { binds: [KIND.subkeyBinding], others: [KIND.subkeyRevocation] },
+  [TAG.publicKey]: { binds: [SIGNATURE_TYPE.key], others: [SIGNATURE_TYPE.keyRevocation] },
+  [TAG.userId]: { binds: CERTIFICATIONS, others: [SIGNATURE_TYPE.certRevocation] },
+  [TAG.publicSubkey]: { binds: [SIGNATURE_TYPE.subkeyBinding], others: [SIGNATURE_TYPE.subkeyRevocation] },
 };
 
 export interface SelfSignature {

@@ -27,13 +27,13 @@ export async function mergeKey(
   let checkedCount = 0;
   let hasChanged = false;
   for (const part of splitKeyParts(copy)) {
-    const existing = parts.find((item) => isSamePart(item, part));
+    const existing = parts.find((candidate) => isSamePart(candidate, part));
     const isOtherAddress = part.tag === TAG.userId && !knownAddresses.has(userIdAddressKey(part));
     if (!existing && (part.tag === TAG.publicKey || isOtherAddress)) continue;
     const accepted: Uint8Array[] = [];
-    let binds = existing !== undefined;
+    let isBound = existing !== undefined;
     for (const signature of part.signatures) {
-      if (existing?.signatures.some((item) => isSameSignature(item, signature))) continue;
+      if (existing?.signatures.some((knownSignature) => isSameSignature(knownSignature, signature))) continue;
       checkedCount += 1;
       if (checkedCount > SIGNATURES_MAX) break;
       const selfSignature = await verifySelfSignature(key, part, signature, date);
@@ -41,9 +41,9 @@ export async function mergeKey(
       // Some programs drop a superseded signature, which an old copy must not bring back.
       if (!selfSignature.binds || selfSignature.createdAtMs > (await latestBindingTime(key, existing, date)))
         accepted.push(signature);
-      binds ||= selfSignature.binds;
+      isBound ||= selfSignature.binds;
     }
-    if (accepted.length === 0 || !binds) continue;
+    if (accepted.length === 0 || !isBound) continue;
     hasChanged = true;
     if (existing) existing.signatures.push(...accepted);
     else parts.push({ ...part, signatures: accepted });
@@ -70,7 +70,7 @@ async function latestBindingTime(key: Key, part: KeyPart | undefined, date: Date
   );
   return Math.max(
     0,
-    ...(await Promise.all(selfSignatures)).map((item) => (item?.binds ? item.createdAtMs : 0)),
+    ...(await Promise.all(selfSignatures)).map((verified) => (verified?.binds ? verified.createdAtMs : 0)),
   );
 }
 

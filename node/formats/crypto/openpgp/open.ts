@@ -176,7 +176,7 @@ async function findSessionKeys(
 }
 
 function keyAlgorithmName(key: Key, keyId: string | null): NamedAlgorithm | null {
-  const part = key.getKeys().find((p) => p.getKeyID().toHex() === keyId) ?? key.subkeys[0];
+  const part = key.getKeys().find((candidate) => candidate.getKeyID().toHex() === keyId) ?? key.subkeys[0];
   return part ? publicKeyName(part.getAlgorithmInfo()) : null;
 }
 

@@ -67,10 +67,11 @@ export class PacketSplitter {
       if (!DATA_TAGS.has(this.#tag)) throw new OpenPgpError('malformed', 'partial length outside of data');
       this.#remainingBytes = 2 ** (lead & 0x1f);
     } else {
-      const needed = isNewFormat ? (lead < 192 ? 1 : lead < 224 ? 2 : 5) : 1 << (this.#headerOctet & 3);
+      const newFormatOctets = lead < 192 ? 1 : lead < 224 ? 2 : 5;
+      const needed = isNewFormat ? newFormatOctets : 1 << (this.#headerOctet & 3);
       if (octets.length < needed) return;
-      const number = octets.slice(-4).reduce((value, next) => value * 256 + next);
-      this.#remainingBytes = isNewFormat && needed === 2 ? number - (192 << 8) + 192 : number;
+      const length = octets.slice(-4).reduce((value, next) => value * 256 + next);
+      this.#remainingBytes = isNewFormat && needed === 2 ? length - (192 << 8) + 192 : length;
       this.#headerOctet = 0;
     }
     octets.length = 0;

@@ -77,13 +77,11 @@ function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): Pac
     if (first === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
     const partial = first >= 224 && first < 255;
     const octets = first < 192 || partial ? 1 : first < 224 ? 2 : 5;
-    const length = partial
-      ? 2 ** (first & 0x1f)
-      : octets === 1
-        ? first
-        : octets === 2
-          ? ((first - 192) << 8) + readUint(bytes, at + 1, 1) + 192
-          : readUint(bytes, at + 1, 4);
+    let length: number;
+    if (partial) length = 2 ** (first & 0x1f);
+    else if (octets === 1) length = first;
+    else if (octets === 2) length = ((first - 192) << 8) + readUint(bytes, at + 1, 1) + 192;
+    else length = readUint(bytes, at + 1, 4);
     if (body < 0) body = at + octets;
     at += octets + length;
     if (!partial) return { tag, start, body, end: at };
@@ -112,7 +110,7 @@ export const packet = (tag: number, ...body: Uint8Array[]): Buffer =>
   Buffer.concat([packetHeader(tag, sizeOf(body)), ...body]);
 
 /** RFC 9580 §3.2: bit count, then the octets without leading zeros. */
-export function mpi(octets: Uint8Array): Buffer {
+export function encodeMpi(octets: Uint8Array): Buffer {
   const first = octets.findIndex((octet) => octet !== 0);
   const value = first < 0 ? octets.subarray(octets.length) : octets.subarray(first);
   const bits = value.length === 0 ? 0 : value.length * 8 - Math.clz32(value[0] as number) + 24;

@@ -5,7 +5,7 @@
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { type AnyKeyPacket, enums } from 'openpgp';
 import { parseKeyCached } from './key-cache.ts';
-import { mpi } from './packets.ts';
+import { encodeMpi } from './packets.ts';
 import { encodeSeconds } from './subpackets.ts';
 
 const { sha256, sha384, sha512 } = enums.hash;
@@ -59,9 +59,10 @@ export function keyPacketBody(key: KeyObject, use: 'sign' | 'encrypt', createdMs
   const head = (algorithm: number): Buffer =>
     Buffer.concat([Buffer.of(4), encodeSeconds(createdMs), Buffer.of(algorithm)]);
   const curve = CURVES[crv];
-  if (!curve) return Buffer.concat([head(enums.publicKey.rsaEncryptSign), mpi(decode(n)), mpi(decode(e))]);
+  if (!curve)
+    return Buffer.concat([head(enums.publicKey.rsaEncryptSign), encodeMpi(decode(n)), encodeMpi(decode(e))]);
   const oid = Buffer.from(curve.oid, 'hex');
-  const point = mpi(Buffer.concat([Buffer.of(y ? UNCOMPRESSED : NATIVE_POINT), decode(x), decode(y)]));
+  const point = encodeMpi(Buffer.concat([Buffer.of(y ? UNCOMPRESSED : NATIVE_POINT), decode(x), decode(y)]));
   const fields = [Buffer.of(oid.length), oid, point];
   if (use === 'encrypt')
     return Buffer.concat([head(enums.publicKey.ecdh), ...fields, Buffer.of(3, 1, ...curve.kdf)]);

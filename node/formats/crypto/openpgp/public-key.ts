@@ -72,9 +72,9 @@ export async function importPublicKeys(
       else found.push(...block);
     }
   });
-  for (const item of found) {
+  for (const keyBytes of found) {
     await attempt(async () => {
-      const publicKey = options.selfSignaturesOnly ? withoutThirdPartySignatures(item) : item;
+      const publicKey = options.selfSignaturesOnly ? withoutThirdPartySignatures(keyBytes) : keyBytes;
       keys.push(await describeKey(publicKey, options.atMs));
     });
   }

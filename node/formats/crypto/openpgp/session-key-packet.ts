@@ -44,7 +44,7 @@ interface LibraryPacket {
   write(): Uint8Array;
 }
 
-const LIBRARY = PublicKeyEncryptedSessionKeyPacket as unknown as {
+const SessionKeyPacketClass = PublicKeyEncryptedSessionKeyPacket as unknown as {
   fromObject(fields: object): LibraryPacket;
 };
 
@@ -52,7 +52,7 @@ const KEY_ID_BYTES = 8;
 const POINT_BYTES = 32;
 const NATIVE_POINT = 0x40;
 const WRAP_IV = Buffer.alloc(8, 0xa6); // RFC 3394 §2.2.3.1
-const WRAPS: Readonly<Record<number, { readonly name: string; readonly keyBytes: number }>> = {
+const KEY_WRAP_CIPHERS: Readonly<Record<number, { readonly name: string; readonly keyBytes: number }>> = {
   [enums.symmetric.aes128]: { name: 'id-aes128-wrap', keyBytes: 16 },
   [enums.symmetric.aes192]: { name: 'id-aes192-wrap', keyBytes: 24 },
   [enums.symmetric.aes256]: { name: 'id-aes256-wrap', keyBytes: 32 },
@@ -71,7 +71,7 @@ export async function buildSessionKeyPacket(
 ): Promise<Buffer> {
   const value = encryptNatively(key, sessionKey);
   if (value) return packet(TAG.pkesk, encodeRecipient(key, sessionKey, hidden), ...value);
-  const libraryPacket = LIBRARY.fromObject({
+  const libraryPacket = SessionKeyPacketClass.fromObject({
     version: sessionKey.aead === null ? 3 : 6,
     encryptionKeyPacket: key,
     anonymousRecipient: hidden,
@@ -124,7 +124,7 @@ function ecdhKdf(
   fingerprint: Uint8Array,
 ): ((shared: Uint8Array) => Buffer) | null {
   const hash = KDF_HASHES[kdfParams.hash];
-  const keyBytes = WRAPS[kdfParams.cipher]?.keyBytes;
+  const keyBytes = KEY_WRAP_CIPHERS[kdfParams.cipher]?.keyBytes;
   if (!hash || !keyBytes) return null;
   return (shared) =>
     createHash(hash)
@@ -146,7 +146,7 @@ export function unwrapEcdh(key: AnyKeyPacket, shared: Uint8Array, wrapped: Uint8
   if (!kdf) return null;
   try {
     const unwrapping = createDecipheriv(
-      WRAPS[params.kdfParams.cipher]?.name as string,
+      KEY_WRAP_CIPHERS[params.kdfParams.cipher]?.name as string,
       createSecretKey(kdf(shared)),
       WRAP_IV,
     );
@@ -186,7 +186,7 @@ function encodePaddedSessionKey(data: Buffer, prefix: readonly number[]): Buffer
 }
 
 function wrap(cipher: number, key: Buffer, data: Uint8Array): Buffer {
-  const wrapping = createCipheriv(WRAPS[cipher]?.name as string, createSecretKey(key), WRAP_IV);
+  const wrapping = createCipheriv(KEY_WRAP_CIPHERS[cipher]?.name as string, createSecretKey(key), WRAP_IV);
   return Buffer.concat([wrapping.update(data), wrapping.final()]);
 }
 

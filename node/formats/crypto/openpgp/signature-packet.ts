@@ -33,7 +33,7 @@ export interface ChosenSigner {
  */
 const PREHASH_THRESHOLD_BYTES = 256 * 1024;
 /** These algorithms always sign the digest, so it can be computed here (RFC 9580 §5.2.3.3 ff.). */
-const SIGN_DIGESTS: ReadonlySet<number> = new Set([
+const DIGEST_SIGNING_ALGORITHMS: ReadonlySet<number> = new Set([
   enums.publicKey.eddsaLegacy,
   enums.publicKey.ed25519,
   enums.publicKey.ed448,
@@ -94,7 +94,7 @@ export async function makeSignature(
   trailer[1] = 0xff;
   trailer.writeUInt32BE(hashed.length, 2);
   const hasher = createHash(hash).update(salt);
-  const sentBytesMax = SIGN_DIGESTS.has(key.algorithm)
+  const sentBytesMax = DIGEST_SIGNING_ALGORITHMS.has(key.algorithm)
     ? -1
     : isEcdsa
       ? ECDSA_BYTES_MAX

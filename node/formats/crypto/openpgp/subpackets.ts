@@ -52,12 +52,10 @@ function readSubpacket(bytes: Buffer, at: number): Subpacket & { readonly next: 
   const first = bytes[at] ?? 0;
   const octets = first < 192 ? 1 : first < 255 ? 2 : 5;
   if (at + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
-  const length =
-    octets === 1
-      ? first
-      : octets === 2
-        ? ((first - 192) << 8) + (bytes[at + 1] as number) + 192
-        : bytes.readUInt32BE(at + 1);
+  let length: number;
+  if (octets === 1) length = first;
+  else if (octets === 2) length = ((first - 192) << 8) + (bytes[at + 1] as number) + 192;
+  else length = bytes.readUInt32BE(at + 1);
   const start = at + octets;
   if (length === 0 || start + length > bytes.length) {
     throw new OpenPgpError('malformed', 'signature subpacket of a wrong length');

@@ -60,7 +60,7 @@ async function parseSignatures(signature: Uint8Array): Promise<PacketList<Signat
   if (signature.length > SIGNATURE_BYTES_MAX) return 'malformed';
   try {
     const binary = isArmoured(signature)
-      ? readArmour(signature).find((b) => b.type === 'SIGNATURE')?.binary
+      ? readArmour(signature).find((block) => block.type === 'SIGNATURE')?.binary
       : signature;
     if (!binary) return 'malformed';
     const allowed = { [SignaturePacket.tag]: SignaturePacket } as unknown as Map<enums.packet, object>;
@@ -265,7 +265,8 @@ async function checkSigningKey(
     // A renewed self-signature may have replaced the one from that time, so fall back to the key's current validity.
     const existed = created.getTime() >= key.getCreationTime().getTime();
     const isValidNow = existed && (await requireSigningKey(validationTime(atMs)).then(Boolean, () => false));
-    return isValidNow ? null : /expired/.test(text) ? 'expired' : 'wrong-usage';
+    if (isValidNow) return null;
+    return /expired/.test(text) ? 'expired' : 'wrong-usage';
   }
 }
 

@@ -45,12 +45,12 @@ export function createPdfSecurity(
 ): PdfSecurity | { readonly refused: SecurityRefusal } {
   const prepared = saslPrep(password);
   if ('refused' in prepared) return prepared;
-  return algorithm === 'aes-256' ? aes256Security(prepared.text) : aes128Security(prepared.text);
+  return algorithm === 'aes-256' ? createAes256Security(prepared.text) : createAes128Security(prepared.text);
 }
 
 // The standard security handler, revision 6: AES-256 (ISO 32000-2 §7.6.4.3.3 and §7.6.4.4.7 to .9).
 //
-// A random file key encrypts everything; it is kept wrapped under the user's password, and nowhere else.
+// A random file key encrypts everything; it is stored only wrapped under the user password.
 
 const KEY_BYTES = 32;
 const SALT_BYTES = 8;
@@ -61,11 +61,11 @@ const REPETITIONS = 64;
 const HASHES = ['sha256', 'sha384', 'sha512'] as const;
 
 /** `password` is in SASLprep form. The owner entries are random, so no password matches them, which also halves the work. */
-function aes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function createAes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
   const octets = Buffer.from(password, 'utf8');
   if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileKey = randomBytes(KEY_BYTES);
-  const user = wrap(fileKey, octets);
+  const user = wrapFileKey(fileKey, octets);
   const key = createSecretKey(fileKey);
   return {
     algorithm: 'aes-256',
@@ -83,16 +83,16 @@ function aes256Security(password: string): PdfSecurity | { refused: SecurityRefu
 }
 
 /** Algorithm 8: the password verifier and the wrapped file key. */
-function wrap(fileKey: Buffer, password: Buffer): { check: Buffer; wrapped: Buffer } {
+function wrapFileKey(fileKey: Buffer, password: Buffer): { check: Buffer; wrapped: Buffer } {
   const salts = randomBytes(2 * SALT_BYTES);
-  const check = hash(password, salts.subarray(0, SALT_BYTES));
-  const key = createSecretKey(hash(password, salts.subarray(SALT_BYTES)));
+  const check = hashPassword(password, salts.subarray(0, SALT_BYTES));
+  const key = createSecretKey(hashPassword(password, salts.subarray(SALT_BYTES)));
   const cipher = createCipheriv('aes-256-cbc', key, NO_IV).setAutoPadding(false);
   return { check: Buffer.concat([check, salts]), wrapped: cipher.update(fileKey) };
 }
 
 /** Algorithm 2.B, for a user's password */
-function hash(password: Buffer, salt: Buffer): Buffer {
+function hashPassword(password: Buffer, salt: Buffer): Buffer {
   let key = createHash('sha256').update(password).update(salt).digest();
   let last = 0;
   for (let round = 0; round < ROUNDS_MIN || last > round - 32; round += 1) {
@@ -118,7 +118,7 @@ function encryptPermissions(fileKey: KeyObject, permissions: number): Buffer {
 
 // The standard security handler, revision 4: AES-128 for old readers, by policy only (ISO 32000-1 §7.6.3.3 and §7.6.3.4).
 //
-// MD5 and RC4 are what the format derives and checks keys with; the content itself is AES.
+// The format uses MD5 and RC4 to derive and check keys; the content is encrypted with AES.
 
 const PASSWORD_BYTES = 32;
 const PADDING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0ca9fe6453697a', 'hex');
@@ -126,7 +126,7 @@ const HASH_ROUNDS = 50;
 const CIPHER_ROUNDS = 20;
 
 /** The owner entry is random, so the user password cannot be recovered from it. */
-function aes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function createAes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
   // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
   if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
   if (password.length > AES128_PASSWORD_BYTES_MAX) return { refused: 'too-long' };

@@ -126,7 +126,7 @@ export function readCertRep(
   const source = {
     cms: [der],
     findCertificate: (name: Parameters<typeof matchesIdentifier>[1]) =>
-      signers.find((item) => matchesIdentifier(item, name))?.der ?? null,
+      signers.find((candidate) => matchesIdentifier(candidate, name))?.der ?? null,
   };
   let report = readSigned({ ...source, onContent: (chunk) => void chunks.push(Buffer.from(chunk)) });
   // §3.3.2: only a successful response has content.

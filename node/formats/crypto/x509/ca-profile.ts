@@ -34,7 +34,8 @@ export function rootProfileViolations(certificate: X509Certificate): string[] {
   return [...commonViolations(certificate), ...collectViolations(rules)];
 }
 
-const USAGE: Readonly<Record<CaPurpose, string>> = {
+/** The purpose `people` means S/MIME certificates for users. */
+const EXTENDED_KEY_USAGE_BY_PURPOSE: Readonly<Record<CaPurpose, string>> = {
   people: OID.emailProtection,
   servers: OID.serverAuth,
 };
@@ -57,7 +58,10 @@ export function subordinateProfileViolations(
     [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
     [extensions.keyUsage?.has('keyCertSign') === true, 'cannot sign certificates'],
     [extensions.keyUsage?.has('cRLSign') === true, 'cannot sign CRLs'],
-    [extensions.extendedKeyUsage?.join() === USAGE[purpose], `not for ${purpose} alone`],
+    [
+      extensions.extendedKeyUsage?.join() === EXTENDED_KEY_USAGE_BY_PURPOSE[purpose],
+      `not for ${purpose} alone`,
+    ],
     [purpose !== 'people' || extensions.policies.length > 0, 'no certificate policy'],
     [extensions.crlUrls.length > 0 && extensions.crlUrls.every(isHttp), 'no CRL address with http'],
     [extensions.issuerUrls.every(isHttp), 'an address of the issuer that is not http'],

@@ -50,7 +50,7 @@ function readP7bEntries(octets: Uint8Array): Uint8Array[] {
     const found: Uint8Array[] = [];
     while (certificates && !certificates.atEnd) {
       const entry = certificates.next();
-      if (entry.tag === TAG.sequence) found.push(entry.raw); // Other kinds (attribute certificates) are no use here.
+      if (entry.tag === TAG.sequence) found.push(entry.raw); // Other kinds (attribute certificates) are ignored.
     }
     return found;
   });

@@ -25,7 +25,7 @@ import { X509Error } from './x509-error.ts';
 export interface CrlRequest {
   readonly issuer: X509Certificate;
   readonly entries: readonly RevokedSerial[];
-  /** Grows with each CRL. */
+  /** The CRL number, which increases with each CRL. */
   readonly number: number;
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number;

@@ -31,7 +31,7 @@ const PROBES_PER_ENTRY_MAX = 32; // A half-full table needs one or two.
 const PRIME = 0x01000193;
 const hashSeed = randomInt(2 ** 32);
 /** The encoding of an extension's critical flag. The same octets may also occur elsewhere by chance. */
-const CRITICAL = Buffer.from([TAG.boolean, 1, 0xff]);
+const CRITICAL_FLAG = Buffer.from([TAG.boolean, 1, 0xff]);
 
 class CrlIndex {
   readonly count: number;
@@ -86,7 +86,7 @@ class CrlIndex {
 }
 
 function findCriticalFlag(der: Uint8Array, at: number): number {
-  const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL, at);
+  const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL_FLAG, at);
   return found < 0 ? Number.POSITIVE_INFINITY : found;
 }
 
@@ -144,7 +144,7 @@ const REASONS: readonly (RevocationReason | null)[] = [
 ];
 
 export const reasonToCode = (reason: RevocationReason): number => REASONS.indexOf(reason);
-export const reasonFromCode = (number: number): RevocationReason => REASONS[number] ?? 'unspecified';
+export const reasonFromCode = (code: number): RevocationReason => REASONS[code] ?? 'unspecified';
 
 /** Lifts a hold; used only in delta CRLs. */
 const REMOVE_FROM_CRL = 8;
@@ -198,7 +198,7 @@ export class Crl {
   readonly number: bigint | null;
   readonly authorityKeyId: Uint8Array | null;
   readonly scope: CrlScope;
-  /** Equal for lists that replace one another. */
+  /** Equal for CRLs that supersede one another. */
   readonly scopeKey: string;
   /** For a delta CRL, the number of its base CRL; null for a complete CRL (RFC 5280 §5.2.4). */
   readonly deltaBase: bigint | null;
@@ -330,9 +330,9 @@ function readEntry(der: Uint8Array, at: number): CrlEntry {
   for (const { type, value } of extensions ? iterateExtensions(extensions.children()) : []) {
     if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
     if (type !== OID.reasonCode) continue;
-    const number = readBer(value, TAG.enumerated).number();
-    if (number === REMOVE_FROM_CRL) return { kind: 'released' };
-    reason = reasonFromCode(number);
+    const code = readBer(value, TAG.enumerated).number();
+    if (code === REMOVE_FROM_CRL) return { kind: 'released' };
+    reason = reasonFromCode(code);
   }
   return { kind: 'revoked', atMs, reason, ...invalid };
 }

@@ -29,7 +29,9 @@ export function readDistributionPoint(point: BerCursor): DistributionPoint {
     name: name && readPointName(name),
     reasons: reasons ? readReasons(reasons) : ALL_REASONS,
     crlIssuers: crlIssuer
-      ? readGeneralNames(crlIssuer.children()).flatMap((n) => (n.kind === 'directory' ? [n.name] : []))
+      ? readGeneralNames(crlIssuer.children()).flatMap((generalName) =>
+          generalName.kind === 'directory' ? [generalName.name] : [],
+        )
       : [],
   };
 }
@@ -40,10 +42,17 @@ export function readPointName(element: BerElement): PointName {
   const full = fields.optionalContext(0);
   if (full) {
     const names = readGeneralNames(full.children());
-    const keys = names.flatMap((n) =>
-      n.kind === 'uri' ? [`uri:${n.value}`] : n.kind === 'directory' ? [`dn:${n.name.key}`] : [],
+    const keys = names.flatMap((generalName) =>
+      generalName.kind === 'uri'
+        ? [`uri:${generalName.value}`]
+        : generalName.kind === 'directory'
+          ? [`dn:${generalName.name.key}`]
+          : [],
     );
-    return { urls: names.flatMap((n) => (n.kind === 'uri' ? [n.value] : [])), keys: () => keys };
+    return {
+      urls: names.flatMap((generalName) => (generalName.kind === 'uri' ? [generalName.value] : [])),
+      keys: () => keys,
+    };
   }
   const relative = readRdnKey(fields.next().children());
   return { urls: [], keys: (crlIssuer) => [`dn:${crlIssuer.key},${relative}`] };

@@ -33,7 +33,7 @@ interface PolicyConstraints {
   readonly inhibitPolicyMapping: number | null;
 }
 
-/** Null or empty = the extension is absent. */
+/** A null or empty value means that the extension is absent. */
 export interface Extensions {
   readonly subjectKeyId: Uint8Array | null;
   readonly authorityKeyId: Uint8Array | null;

@@ -94,7 +94,7 @@ function ipv6Octets(address: string): Uint8Array {
   });
   const [head = '', tail] = plain.split('::');
   const groups = (text: string): number[] =>
-    text === '' ? [] : text.split(':').map((g) => Number.parseInt(g, 16));
+    text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16));
   const first = groups(head);
   const last = tail === undefined ? [] : groups(tail);
   const all = [...first, ...new Array<number>(8 - first.length - last.length).fill(0), ...last];

@@ -65,7 +65,7 @@ const ALLOWED_USAGES: readonly string[] = [OID.emailProtection, OID.clientAuth];
 const isHttp = (url: string): boolean => /^http:\/\//.test(url);
 
 /** §7.1.2.3 and §7.1.2.4: the allowed extensions, and whether each must be critical (null: either). */
-const CRITICAL: Readonly<Record<string, boolean | null>> = {
+const CRITICALITY: Readonly<Record<string, boolean | null>> = {
   [OID.keyUsage]: true,
   [OID.basicConstraints]: null,
   [OID.certificatePolicies]: false,
@@ -80,7 +80,7 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
 function criticalityViolations(certificate: X509Certificate): string[] {
   const flags = readCriticalFlags(certificate);
   const hasEmptySubject = certificate.subject.relative.length === 0;
-  const expected: typeof CRITICAL = { ...CRITICAL, [OID.subjectAltName]: hasEmptySubject };
+  const expected: typeof CRITICALITY = { ...CRITICALITY, [OID.subjectAltName]: hasEmptySubject };
   const known = [...flags].filter(([type]) => Object.hasOwn(expected, type));
   return collectViolations([
     [known.length === flags.size, 'an extension that the profile does not know'],

@@ -74,7 +74,7 @@ function readNonce(extensions: BerCursor): Uint8Array | null {
   return nonce;
 }
 
-// How OCSP names a certificate (RFC 6960 §4.1.1, CertID): hashes of its issuer's name and key, and its serial number.
+// OCSP identifies a certificate (RFC 6960 §4.1.1, CertID) by hashes of its issuer's name and key, and its serial number.
 
 const HASHES = { [OID.sha1]: 'sha1', [OID.sha256]: 'sha256', [OID.sha384]: 'sha384', [OID.sha512]: 'sha512' };
 type IdHash = 'sha1' | 'sha256' | 'sha384' | 'sha512';

@@ -177,7 +177,7 @@ export function validateOcspResponse(
   // Many responders sign in advance and leave the nonce out (RFC 5019 §2.2.1).
   if (nonce && response.nonce && Buffer.compare(response.nonce, nonce) !== 0)
     return unusable('does not match the request');
-  const singleResponse = response.responses.find((item) => isSameId(item.id, id));
+  const singleResponse = response.responses.find((candidate) => isSameId(candidate.id, id));
   if (!singleResponse) return unusable('does not cover the certificate');
   if (response.hasUnknownCritical) return unusable('has an unknown extension');
   if (response.isWeaklySigned) return unusable('is signed with a weak algorithm');
@@ -195,9 +195,11 @@ export function validateOcspResponse(
 
 /** §4.2.2.2: the issuing CA, or a responder that it certified for OCSP signing. */
 function findSigner(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
-  const delegates = response.certificates.filter((item) => isAuthorizedResponder(item, issuer, atMs));
-  const candidates = [issuer, ...delegates].filter((item) => matchesResponderId(response, item));
-  return candidates.find((item) => response.isSignedBy(item)) ?? null;
+  const delegates = response.certificates.filter((candidate) =>
+    isAuthorizedResponder(candidate, issuer, atMs),
+  );
+  const candidates = [issuer, ...delegates].filter((candidate) => matchesResponderId(response, candidate));
+  return candidates.find((candidate) => response.isSignedBy(candidate)) ?? null;
 }
 
 function isAuthorizedResponder(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {

@@ -77,7 +77,8 @@ class PathSearch {
     for (const issuer of [...anchors.findIssuers(last), ...intermediates.findIssuers(last)]) {
       // RFC 4158 §5.2: the same name with the same key twice is a loop.
       const isLoop = path.some(
-        (c) => c.subject.key === issuer.subject.key && c.publicKeySha256 === issuer.publicKeySha256,
+        (member) =>
+          member.subject.key === issuer.subject.key && member.publicKeySha256 === issuer.publicKeySha256,
       );
       if (isLoop) continue;
       if (this.#signaturesLeft-- <= 0) return;

@@ -112,8 +112,8 @@ interface PolicyState {
 /** Whether the path satisfies its own policy constraints. The anchor is not included. */
 function satisfiesPolicies(path: readonly X509Certificate[]): boolean {
   const certificates = path.slice(0, -1).reverse();
-  const n = certificates.length;
-  const initialCount = n + 1;
+  const pathLength = certificates.length;
+  const initialCount = pathLength + 1;
   const state: PolicyState = {
     valid: new Set([OID.anyPolicy]),
     explicitPolicy: initialCount,
@@ -121,7 +121,7 @@ function satisfiesPolicies(path: readonly X509Certificate[]): boolean {
     inhibitAny: initialCount,
   };
   for (const [index, certificate] of certificates.entries()) {
-    const isLast = index === n - 1;
+    const isLast = index === pathLength - 1;
     processPolicies(certificate, state, isLast);
     if (state.explicitPolicy === 0 && state.valid === null) return false;
     if (!isLast && !prepareNext(certificate, state)) return false;

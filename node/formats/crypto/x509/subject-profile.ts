@@ -28,7 +28,7 @@ export function detectSubjectKind({ extensions: { policies } }: X509Certificate)
 }
 
 /** §7.1.4.2.3 and §7.1.4.2.4, strict. */
-const ALLOWED: Readonly<Record<SubjectKind, readonly string[]>> = {
+const ALLOWED_ATTRIBUTES: Readonly<Record<SubjectKind, readonly string[]>> = {
   mailbox: [OID.commonName, OID.serialNumber, OID.emailAddress],
   organization: [
     OID.commonName,
@@ -72,11 +72,11 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
   const [country] = values(OID.countryName);
   const names =
     kind === 'organization' && organization !== undefined ? [...addresses, organization] : addresses;
-  const scheme = IDENTIFIER.exec(identifier ?? '')?.[1];
+  const registrationCountry = IDENTIFIER.exec(identifier ?? '')?.[1];
   const forbiddenName =
     kind === 'mailbox' ? 'subject with more than the mailbox' : 'a name that the profile forbids';
   return collectViolations([
-    [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), forbiddenName],
+    [attributes.every(({ oid }) => ALLOWED_ATTRIBUTES[kind].includes(oid)), forbiddenName],
     [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a duplicate name attribute'],
     [
       attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)),
@@ -97,7 +97,9 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
     ],
     [identifier === undefined || IDENTIFIER.test(identifier), 'a registration number in an unknown format'],
     [
-      scheme === undefined || country === undefined || (VAT_COUNTRY[scheme] ?? scheme) === country,
+      registrationCountry === undefined ||
+        country === undefined ||
+        (VAT_COUNTRY[registrationCountry] ?? registrationCountry) === country,
       'a registration in another country',
     ],
     [country === undefined || /^[A-Z]{2}$/.test(country), 'a country that is not a two-letter code'],

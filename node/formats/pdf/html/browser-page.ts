@@ -25,15 +25,15 @@ const LINK_TEXT_CHARS_MAX = 2_000;
 const EM = 12;
 
 /** Removed together with their content. */
-const DROPPED = new Set(
+const DROPPED_TAGS = new Set(
   (
     'script iframe frame frameset object embed applet template title audio video canvas portal noembed noframes ' +
     'textarea select datalist fencedframe'
   ).split(' '),
 );
 /** Removed, but their content is kept. */
-const UNWRAPPED = new Set('html head link base meta source track param form'.split(' '));
-const VOID = new Set('area br col hr img input wbr'.split(' '));
+const UNWRAPPED_TAGS = new Set('html head link base meta source track param form'.split(' '));
+const VOID_TAGS = new Set('area br col hr img input wbr'.split(' '));
 const DROPPED_ATTRIBUTE =
   /^(?:on.*|srcset|href|xlink:href|action|formaction|ping|autofocus|nonce|target|is|slot|loading)$/;
 const ATTRIBUTE_NAME = /^[a-z_][a-z0-9_:.-]{0,60}$/;
@@ -88,8 +88,9 @@ class PageWriter {
 
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
     this.#fonts.push(resolveSymbolFont(attributes, this.#fonts.at(-1) ?? null));
-    if (DROPPED.has(tag)) this.#droppedDepth += 1;
-    if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED.has(tag) || !ATTRIBUTE_NAME.test(tag)) return;
+    if (DROPPED_TAGS.has(tag)) this.#droppedDepth += 1;
+    if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED_TAGS.has(tag) || !ATTRIBUTE_NAME.test(tag))
+      return;
     this.#elements += 1;
     if (this.#elements > ELEMENTS_MAX) {
       this.isTruncated = true;
@@ -129,8 +130,13 @@ class PageWriter {
 
   close(tag: string): void {
     this.#fonts.pop();
-    if (DROPPED.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
-    else if (this.#droppedDepth === 0 && !UNWRAPPED.has(tag) && !VOID.has(tag) && ATTRIBUTE_NAME.test(tag)) {
+    if (DROPPED_TAGS.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
+    else if (
+      this.#droppedDepth === 0 &&
+      !UNWRAPPED_TAGS.has(tag) &&
+      !VOID_TAGS.has(tag) &&
+      ATTRIBUTE_NAME.test(tag)
+    ) {
       if (tag === 'style') this.#inStyle = false;
       if (tag === 'a') this.#writeLinkNumber();
       this.out.push(`</${tag}>`);

@@ -207,7 +207,7 @@ class StyleBuilder {
       value
         .split(/\s+(?![^(]*\))/)
         .map(parseCssColour)
-        .find((c) => c !== null) ??
+        .find((candidate) => candidate !== null) ??
       null;
     if (colour === null) return;
     this.#style.background = colour;
@@ -306,14 +306,8 @@ function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string,
   const em = text.sizePt;
   switch (key) {
     case 'display':
-      style.display =
-        keyword === 'none'
-          ? 'none'
-          : keyword === 'inline'
-            ? 'inline'
-            : /^(?:block|flex|grid|list-item|table$)/.test(keyword)
-              ? 'block'
-              : style.display;
+      if (keyword === 'none' || keyword === 'inline') style.display = keyword;
+      else if (/^(?:block|flex|grid|list-item|table$)/.test(keyword)) style.display = 'block';
       return;
     case 'visibility':
       style.isHidden = keyword === 'hidden' || keyword === 'collapse';

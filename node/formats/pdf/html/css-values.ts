@@ -2,7 +2,7 @@
 import { BLACK, type Colour, WHITE } from '#node/formats/pdf/text/model.ts';
 
 /** CSS Color 4 §6.1, name and hexadecimal value. */
-const NAMES = new Map(
+const NAMED_COLOURS = new Map(
   `aliceblue f0f8ff antiquewhite faebd7 aqua 00ffff aquamarine 7fffd4 azure f0ffff beige f5f5dc bisque ffe4c4 black 000000
 blanchedalmond ffebcd blue 0000ff blueviolet 8a2be2 brown a52a2a burlywood deb887 cadetblue 5f9ea0 chartreuse 7fff00
 chocolate d2691e coral ff7f50 cornflowerblue 6495ed cornsilk fff8dc crimson dc143c cyan 00ffff darkblue 00008b
@@ -37,7 +37,7 @@ const CONTRAST_MIN = 1.7;
 /** Translucent colours are blended with white. Returns null for `transparent` and invalid values. */
 export function parseCssColour(value: string): Colour | null {
   const text = value.trim().toLowerCase();
-  const hex = /^#?([0-9a-f]{3,8})$/.exec(NAMES.get(text) ?? text)?.[1];
+  const hex = /^#?([0-9a-f]{3,8})$/.exec(NAMED_COLOURS.get(text) ?? text)?.[1];
   if (hex !== undefined) return parseHexColour(hex);
   const parts = /^(rgb|hsl)a?\(([^()]{1,60})\)$/.exec(text);
   if (parts === null) return null;
@@ -98,7 +98,7 @@ function luminance(colour: Colour): number {
 
 // Points per CSS length unit (CSS Values 4 §6).
 
-const POINTS: Readonly<Record<string, number>> = {
+const POINTS_PER_UNIT: Readonly<Record<string, number>> = {
   px: 0.75,
   pt: 1,
   pc: 12,
@@ -121,7 +121,7 @@ export function parseCssLength(value: string, em: number, base: number | null): 
   if (unit === 'rem') return number * 12;
   if (unit === 'ex' || unit === 'ch') return number * em * 0.5;
   if (unit === '') return number * POINTS_PER_PIXEL; // Unitless, as for 0 and in old mail clients.
-  return number * POINTS[unit]!;
+  return number * POINTS_PER_UNIT[unit]!;
 }
 
 /** A width in points or percent, or null for `auto` and invalid values. */

@@ -126,7 +126,7 @@ export interface HtmlPorts {
   placeholder(source: string, alt: string): string;
 }
 
-const BLOCKS = new Set(
+const BLOCK_TAGS = new Set(
   (
     'html body p div h1 h2 h3 h4 h5 h6 ul ol li dl dt dd table blockquote pre hr center address article section header ' +
     'footer main nav aside figure figcaption form fieldset details summary xmp listing plaintext tr td th thead tbody tfoot caption'
@@ -144,8 +144,8 @@ const DEFINITION_BOX: BoxStyle = { ...PLAIN_BOX, margin: { top: 0, right: 0, bot
 
 export function htmlToBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isTruncated: boolean } {
   const { root, sheet, isTruncated } = buildHtmlTree(html);
-  const walk = new HtmlWalker(ports, new StyleSheet(sheet));
-  return { blocks: walk.convertChildren(root, ROOT_STYLE), isTruncated };
+  const walker = new HtmlWalker(ports, new StyleSheet(sheet));
+  return { blocks: walker.convertChildren(root, ROOT_STYLE), isTruncated };
 }
 
 type Walk = (element: HtmlElement, style: ComputedStyle) => void;
@@ -187,7 +187,7 @@ class HtmlWalker {
         const childStyle = this.resolveStyle(child, parentStyle);
         if (childStyle.display === 'none') continue;
         const isBlock =
-          childStyle.display === 'block' || (BLOCKS.has(child.tag) && childStyle.display !== 'inline');
+          childStyle.display === 'block' || (BLOCK_TAGS.has(child.tag) && childStyle.display !== 'inline');
         if (isBlock) flush();
         if (!isBlock || ALWAYS_INLINE.has(child.tag))
           this.#convertInline(child, inlineStyle(childStyle), line, walk);

@@ -28,7 +28,7 @@ const DEPTH_MAX = 100;
 const SHEET_CHARS_MAX = 200_000;
 
 /** Elements without readable text. */
-const DROPPED = new Set(
+const DROPPED_TAGS = new Set(
   (
     'head title template iframe object embed applet svg math audio video canvas map script noembed noframes ' +
     'textarea select datalist'
@@ -81,7 +81,7 @@ class TreeBuilder {
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
     if (this.isTruncated) return;
     if (tag === 'style') this.#inStyle = true;
-    if (DROPPED.has(tag)) this.#droppedDepth += 1;
+    if (DROPPED_TAGS.has(tag)) this.#droppedDepth += 1;
     if (this.#inStyle || this.#droppedDepth > 0) return;
     if (++this.#elements > ELEMENTS_MAX) {
       this.isTruncated = true;
@@ -115,7 +115,7 @@ class TreeBuilder {
 
   close(tag: string): void {
     if (tag === 'style') this.#inStyle = false;
-    else if (DROPPED.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
+    else if (DROPPED_TAGS.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
     else if (this.#inStyle || this.#droppedDepth > 0) return;
     else if (this.#excessDepth > 0) this.#excessDepth -= 1;
     else if (this.#open.length > 1) this.#open.pop();

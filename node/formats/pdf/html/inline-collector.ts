@@ -27,7 +27,7 @@ export class InlineCollector {
       const preserved = text
         .replace(/\r\n?/g, '\n')
         .replace(/\t/g, '        ')
-        .replace(/ {2,}|(?<=^|\n) /g, (s) => '\u00a0'.repeat(s.length));
+        .replace(/ {2,}|(?<=^|\n) /g, (spaces) => '\u00a0'.repeat(spaces.length));
       if (preserved !== '') this.#append(preserved, textStyle);
       this.#atStart = false;
       return;

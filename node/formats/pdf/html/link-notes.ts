@@ -13,8 +13,8 @@ export class LinkNotes {
   readonly #numbers = new Map<string, number>();
 
   /**
-   * The note's number, or null if the link text already shows the target or the link is unusable. A phone shows a
-   * number before it dials, and a mail client the address, so such links need a note only if they do not work.
+   * Returns the note's number, or null if the link text already shows the target or the link is unusable.
+   * Phones and mail clients show a `tel:` or `mailto:` target, so these need a note only if not clickable.
    */
   addNote(href: string, linkText: string): number | null {
     const target = parseLinkTarget(href);

@@ -35,11 +35,11 @@ export function detectSymbolFont(families: string): SymbolFont | null {
 }
 
 /** Symbols also appear at U+F020 to U+F0FF, regardless of the surrounding font. */
-const PRIVATE = /[\uf020-\uf0ff]/g;
+const PRIVATE_USE_SYMBOL = /[\uf020-\uf0ff]/g;
 
 export function mapSymbolFont(text: string, font: SymbolFont | null): string {
-  if (font === null && text.search(PRIVATE) === -1) return text;
-  const bare = text.replace(PRIVATE, (char) => {
+  if (font === null && text.search(PRIVATE_USE_SYMBOL) === -1) return text;
+  const bare = text.replace(PRIVATE_USE_SYMBOL, (char) => {
     const written = String.fromCharCode(char.charCodeAt(0) - 0xf000);
     return font === null ? (WINGDINGS.get(written) ?? SYMBOL.get(written) ?? BULLET) : written;
   });

@@ -7,20 +7,20 @@ import { readPng } from './png.ts';
 
 /** Phones take photos of up to 50 megapixels. A JPEG is not decoded here. */
 const JPEG_PIXELS_MAX = 52_000_000;
-const PNG = '\x89PNG\r\n\x1a\n';
+const PNG_SIGNATURE = '\x89PNG\r\n\x1a\n';
 
 /** Returns null for an unsupported or damaged image. */
 export function readImage(octets: Buffer): PdfImage | null {
   if (octets.length < 16) return null;
   const start = octets.toString('latin1', 0, 8);
-  if (start === PNG) return readPng(octets);
+  if (start === PNG_SIGNATURE) return readPng(octets);
   if (start.startsWith('\xff\xd8\xff')) return readJpeg(octets);
   return /^GIF8[79]a/.test(start) ? readGif(octets) : null;
 }
 
 // Colour spaces by a JPEG's number of components.
 
-const COLOURS: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'DeviceRGB', 4: 'DeviceCMYK' };
+const COLOUR_SPACES: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'DeviceRGB', 4: 'DeviceCMYK' };
 
 /**
  * A JPEG is embedded unchanged (ISO 32000-2 §7.4.8); only its frame header (ITU-T T.81 §B.2.2) and orientation are
@@ -63,7 +63,7 @@ function readJpegFrame(
 ): PdfImage | null {
   const height = octets.readUInt16BE(at + 1);
   const width = octets.readUInt16BE(at + 3);
-  const colour = COLOURS[octets[at + 5] ?? 0];
+  const colour = COLOUR_SPACES[octets[at + 5] ?? 0];
   if (octets[at] !== 8 || colour === undefined || !isDrawable(width, height, JPEG_PIXELS_MAX)) return null;
   const isCmyk = colour === 'DeviceCMYK';
   const [displayWidth, displayHeight] = isTransposed(orientation) ? [height, width] : [width, height];

@@ -22,7 +22,7 @@ const ATTEMPTS = [
   [0.67, 65],
   [0.33, 65],
 ] as const;
-const CACHED_MAX = 500;
+const CACHE_ENTRIES_MAX = 500;
 
 /** By the original's digest. Scaling takes up to a second, and every page and email needs the result. */
 const cache = new Map<string, Logo | null>();
@@ -32,7 +32,7 @@ export function scaleLogoForScreen(logo: Logo | null): Logo | null {
   if (logo === null || logo.base64.length <= SCREEN_LOGO_CHARS_MAX) return logo;
   const key = hash('sha256', logo.base64);
   if (!cache.has(key)) {
-    if (cache.size >= CACHED_MAX) cache.clear();
+    if (cache.size >= CACHE_ENTRIES_MAX) cache.clear();
     cache.set(key, shrink(Buffer.from(logo.base64, 'base64')));
   }
   return cache.get(key) ?? null;

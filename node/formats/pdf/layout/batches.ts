@@ -102,7 +102,7 @@ function* splitList(list: List): Generator<List> {
   for (const item of list.items) {
     const batches =
       totalLength(item.children) > WHOLE_CHARS_MAX ? splitIntoBatches(item.children) : [item.children];
-    let { marker }: ListItem = item;
+    let marker: ListItem['marker'] = item.marker;
     for (const children of batches) {
       yield { ...list, items: [{ marker, children }] };
       marker = { ...marker, inlines: [] };

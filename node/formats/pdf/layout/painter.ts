@@ -144,7 +144,7 @@ export class Painter {
     const top = bottom + height;
     const right = x + width;
     const k = radius * 0.4477; // 1 − 0.5523: the control point of a quarter of a circle.
-    const curve = (...v: number[]) => `${v.map(n).join(' ')} c`;
+    const curve = (...coordinates: number[]) => `${coordinates.map(n).join(' ')} c`;
     this.#out.push(
       `${rgb(colour)} rg ${n(x + radius)} ${n(bottom)} m ${n(right - radius)} ${n(bottom)} l`,
       curve(right - k, bottom, right, bottom + k, right, bottom + radius),
@@ -200,7 +200,7 @@ export class Painter {
     const baseline = this.#heightPt - y + style.rise * style.sizePt;
     const slant = face.isSlanted ? n(SLANT) : '0';
     if (this.#text?.end === this.#out.length && this.#text.font === font && this.#text.style === style) {
-      this.#out.pop(); // Its ET.
+      this.#out.pop(); // Removes its ET operator.
     } else {
       this.fonts.set(font.resource, font.ref);
       this.#out.push(`BT ${rgb(style.colour)} rg /${font.resource} ${n(size)} Tf`);

@@ -28,6 +28,7 @@ export function resolveCloudRouting(
     },
   );
   const origin = zone === 'inside' && cloud ? servers.get(cloud.server) : null;
+  // `returns`: it has a return route. `wayOut`: the route of its outgoing mail.
   const outboundServer = origin?.returns && origin.settings.wayOut === 'tenant' ? origin.name : null;
   return mailboxes.length === 0 && outboundServer === null
     ? undefined

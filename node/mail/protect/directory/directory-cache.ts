@@ -143,7 +143,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     addresses: readonly string[],
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
-    const ttlMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
+    const ttlMs = (settings.lookup?.answerMinutes ?? 0) * MINUTE_MS;
     const stale = addresses.filter((address) => nowMs() - (state.cache.get(address)?.atMs ?? 0) >= ttlMs);
     if (stale.length === 0 || isUnavailable(state)) return;
     let reason = '';

@@ -148,7 +148,7 @@ function extractAddresses(entry: DirectoryEntry): readonly string[] {
 function extractAttributes(entry: DirectoryEntry, columns: readonly string[]): UserFacts['attributes'] {
   const results = new Map<string, string[]>();
   for (const ldapName of Object.keys(entry.attributes)) {
-    const column = columns.find((item) => item.toLowerCase() === ldapName);
+    const column = columns.find((candidate) => candidate.toLowerCase() === ldapName);
     if (column === undefined && standardAttribute(ldapName) === null) continue;
     const name = attributeName(column ?? ldapName);
     const values = attributeValues(entry, ldapName).flatMap(parseCellValues);

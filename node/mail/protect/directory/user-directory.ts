@@ -9,7 +9,7 @@ import type { ListFilter } from '#projections/directory.ts';
  * Maps a canonical address to its attributes (named as in domain/users/attribute-names.ts) and its groups, including
  * nested ones. An unknown address is `UNLISTED`, which is not an error.
  *
- * `getFacts` returns local data at once, and sets `unknown` if a directory must be queried. `prefetch` starts
+ * `getUserFacts` returns local data at once, and sets `unknown` if a directory must be queried. `prefetch` starts
  * that query and resolves when it completes or times out.
  *
  * Neither fails. An unavailable directory leaves the user unknown, and the rules ensure that this never weakens
@@ -30,8 +30,8 @@ export function mergeSenderFacts(
 ): UserFacts {
   // An external sender can forge one of our addresses, so it gets none of that user's groups.
   const trustedSender = zone === 'outside' && isInternalAddress ? null : sender;
-  const addresses = new Set([trustedSender, address].filter((item) => item !== null));
-  const [first = UNLISTED, second] = [...addresses].map((item) => getFacts(item));
+  const addresses = new Set([trustedSender, address].filter((candidate) => candidate !== null));
+  const [first = UNLISTED, second] = [...addresses].map((candidate) => getFacts(candidate));
   return second ? mergeFacts(first, second) : first;
 }
 

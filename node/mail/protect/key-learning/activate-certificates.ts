@@ -101,7 +101,7 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
   async function run(signal: AbortSignal): Promise<void> {
     const entries = inactive.all();
     for (const entry of entries.filter(isObsolete)) inactive.remove(entry);
-    // A large file is written less often: every five seconds when it is full.
+    // Wait one millisecond per entry between writes: five seconds when the file is full.
     if (Math.abs(nowMs() - savedAtMs) >= entries.length) {
       savedAtMs = nowMs();
       save();

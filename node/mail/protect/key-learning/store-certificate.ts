@@ -79,7 +79,7 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
     if (replyCertificate === null || models.users.findDomain(address) !== null) return;
     const { sha256 } = readCertificateCached(replyCertificate.certificate);
     if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
-    // Anyone can send the others, and must not be able to delay mail with them.
+    // Anyone can send an attached or untrusted certificate, so those must not delay mail.
     const keys = announced.isAttached || announced.untrustedSigner ? [sha256] : [sha256, signerKey(address)];
     const pending: Promise<void> = store(announced)
       .catch((error: Error) =>

@@ -68,7 +68,7 @@ async function storeCertificate(
   const { models, validator } = ports;
   const leaf = readCertificateCached(der);
   const facts = toCertificateFacts(leaf, null);
-  const hasAddress = facts.addresses.some((item) => addressKey(item) === addressKey(address));
+  const hasAddress = facts.addresses.some((certified) => addressKey(certified) === addressKey(address));
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
   const { path, problem, isIssuerUnavailable } = await validator.buildEncryptionPath(der, certificates);
   // Revocation is checked again for each message, which is deferred while the status is unknown.

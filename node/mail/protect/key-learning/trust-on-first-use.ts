@@ -139,7 +139,8 @@ function toCandidate(
   if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
     return 'unusable';
   // It would count as a certificate of those addresses too, and conflict with their real ones.
-  if (facts.addresses.some((item) => addressKey(item) !== addressKey(address))) return 'other-addresses';
+  if (facts.addresses.some((certified) => addressKey(certified) !== addressKey(address)))
+    return 'other-addresses';
   const command = buildImportCommand(models, facts, 'first-use', at);
   if (certificateDecider.decide(command, certificateDecider.zero).kind === 'refused')
     return 'other-addresses';

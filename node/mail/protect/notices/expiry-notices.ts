@@ -56,6 +56,7 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   );
   const local = filterNeedingAction(rows, nowMs);
   const partners = rows.filter((row) => row.what.startsWith('partner-'));
+  // In the stored events, `thing` identifies an expiring item.
   const items = [...local, ...partners].map((row) => ({ thing: itemKey(row), endsAt: row.endsAtMs }));
   const command = { type: 'TellEndings' as const, things: items, at: nowMs };
   const meta = nodeMeta(settings.node, `endings|${settings.node}|${nowMs}`, 'it expires soon', nowMs);
@@ -126,12 +127,12 @@ async function notifyOwners(ports: NoticePorts): Promise<void> {
 
 /** Whether one of our users has to obtain the replacement. External users' keys are not our responsibility. */
 function needsOwnerAction(
-  { what, id, name }: ExpiryRow,
+  { what: kind, id, name }: ExpiryRow,
   { users, ownKeys, externalIssuing }: ReadModels,
 ): boolean {
   // Domain keys have no mailbox, so the postmaster is notified instead.
   if (id === null || users.findDomain(name) === null || parseDomainKeysAddress(name) !== null) return false;
-  switch (what) {
+  switch (kind) {
     case 'own-imported-certificate': {
       const request = externalIssuing.getRequest(addressKey(name));
       // A certificate from an external CA is renewed automatically.

@@ -208,7 +208,10 @@ export async function createForkingLedger(
 
   if (journal) {
     fork = openFork();
-    for (const change of journal.changes) (await prepare(fork, change))();
+    for (const change of journal.changes) {
+      const commit = await prepare(fork, change);
+      commit();
+    }
   }
 
   return {

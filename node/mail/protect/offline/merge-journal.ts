@@ -102,7 +102,7 @@ async function mergeChange(
   const { stream } = change[0];
   for (let attempt = 0; ; attempt++) {
     const version = (await log.read(stream)).length;
-    // By an earlier merge, or by the other side, which processed the same message.
+    // It may already be recorded: by an earlier merge, or by the other side for the same message.
     for (const { id, stream: ownStream } of change)
       if ((await log.read(ownStream)).some((event) => event.id === id)) return;
     const events = await rule.merge(change, log);
@@ -131,11 +131,9 @@ function createMergeLog({ ledger, node, nowMs }: MergePorts, journal: OfflineJou
   const pseudonyms: Pseudonym[] = [];
   let next = base + 1n;
   async function loadConcurrentErasures(): Promise<PseudonymIndex<Pseudonym>> {
-    for (
-      let events = await ledger.read(next, PAGE_EVENTS);
-      events.length > 0;
-      events = await ledger.read(next, PAGE_EVENTS)
-    ) {
+    for (;;) {
+      const events = await ledger.read(next, PAGE_EVENTS);
+      if (events.length === 0) break;
       pseudonyms.push(...events.flatMap(extractPseudonyms));
       next = events.at(-1)!.position + 1n;
     }

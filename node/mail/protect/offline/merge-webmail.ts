@@ -30,7 +30,7 @@ import {
   withoutSuffix,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import { unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -48,7 +48,7 @@ const ACCOUNT_KINDS = [
   'WebmailPasswordHandedOver',
   'WebmailPartnerReminded',
   'WebmailLanguageSet',
-  'WebmailChangeTold', // legacy name
+  'WebmailChangeTold', // The owner was notified of a change.
 ];
 
 export interface WebmailMergePorts {
@@ -58,7 +58,7 @@ export interface WebmailMergePorts {
 
 const decodeAccountEvent = (event: NewEvent): WebmailAccountEvent =>
   decodeEvent(webmailAccountDecider, event);
-const isEventOf = ({ schemas }: { readonly schemas: object }, { kind }: NewEvent): boolean =>
+const belongsToDecider = ({ schemas }: { readonly schemas: object }, { kind }: NewEvent): boolean =>
   Object.hasOwn(schemas, kind);
 const accountAddress = ({ stream }: NewEvent): string =>
   withoutSuffix(stream).slice(webmailAccountStream('').length);
@@ -67,8 +67,11 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
   return {
     accepts([source, ...rest]) {
       if (rest.length > 0) return false;
-      if (!isEventOf(webmailAccountDecider, source))
-        return isEventOf(messageStatusDecider, source) || isEventOf(mailboxNotificationsDecider, source);
+      if (!belongsToDecider(webmailAccountDecider, source))
+        return (
+          belongsToDecider(messageStatusDecider, source) ||
+          belongsToDecider(mailboxNotificationsDecider, source)
+        );
       const event = decodeAccountEvent(source);
       if (event.type === ACCOUNT_OPENED) return isOfflineSuffix(event.suffix ?? '');
       return event.type === 'WebmailAccountClosed'
@@ -78,9 +81,9 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
 
     async merge(change, log) {
       const [source] = change;
-      if (isEventOf(messageStatusDecider, source))
+      if (belongsToDecider(messageStatusDecider, source))
         return replayCommand(log, messageStatusDecider, source, toStatusCommand(source));
-      if (isEventOf(mailboxNotificationsDecider, source)) {
+      if (belongsToDecider(mailboxNotificationsDecider, source)) {
         const notified = decodeEvent<NotificationEvent>(mailboxNotificationsDecider, source);
         return replayCommand(log, mailboxNotificationsDecider, source, {
           ...notified,
@@ -98,7 +101,11 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
       const [source] = change;
       if (source.kind !== ACCOUNT_OPENED || !(await log.isErased(accountAddress(source)))) return;
       const meta = log.createMeta(change, 'the address was erased');
-      const command = { type: 'EraseWebmailAccount', publicKey: unusableKey(), at: meta.atMs } as const;
+      const command = {
+        type: 'EraseWebmailAccount',
+        publicKey: generateUnusableKey(),
+        at: meta.atMs,
+      } as const;
       await execute(ports.ledger, webmailAccountDecider, source.stream, command, meta);
     },
   };
@@ -111,7 +118,12 @@ async function mergeOpening(ports: WebmailMergePorts, change: Change, log: Merge
   if (opened.type !== ACCOUNT_OPENED) return [];
   if (await log.isErased(accountAddress(source))) {
     const address = ERASED_ADDRESS; // The servers know the mailbox by its name.
-    const discard = { ...opened, type: 'DiscardWebmailAccount', address, publicKey: unusableKey() } as const;
+    const discard = {
+      ...opened,
+      type: 'DiscardWebmailAccount',
+      address,
+      publicKey: generateUnusableKey(),
+    } as const;
     const stream = webmailAccountStream(address, opened.suffix);
     return replayCommand(log, webmailAccountDecider, { ...source, stream }, discard);
   }
@@ -180,6 +192,7 @@ async function toAccountCommand(
   }
 }
 
+/** In event and command names, a `Letter` is a webmail message. */
 function toStatusCommand(source: NewEvent): MessageStatusCommand {
   const event = decodeEvent<MessageStatusEvent>(messageStatusDecider, source);
   switch (event.type) {

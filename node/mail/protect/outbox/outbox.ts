@@ -9,7 +9,6 @@
  *
  * `record` rejects on any error other than a refusal or an unavailable event log. Beyond FACTS_MAX it drops the fact
  * and returns `full`; external users' later messages repeat their announcements.
- * A pair is one sender and one recipient, who share a PDF password.
  */
 
 import { z } from 'zod';
@@ -57,6 +56,7 @@ export interface OutboxPorts {
 }
 
 export interface Outbox {
+  /** `waits`: the fact was buffered. */
   record(fact: Fact): Promise<'recorded' | 'waits' | 'full'>;
   /** Whether a fact with this request id is buffered. */
   has(requestId: string): boolean;
@@ -137,7 +137,7 @@ const metaSchema = z.object({
   reason: z.string(),
   atMs: z.number(),
 });
-/** The two addresses, as in the stream name. */
+/** A sender and a recipient who share a PDF password, as in the stream name. */
 const pairSchema = z.object({ sender: z.string(), recipient: z.string() });
 /** Only this program writes the file, so checking the command type is enough. */
 const commandOfType = <Command extends { readonly type: string }>(type: Command['type']) =>

@@ -173,6 +173,7 @@ export const isPasswordProblem = (value: string): value is PasswordProblem =>
 
 interface PasswordWait {
   readonly kind: 'waits';
+  /** The reason for the wait. */
   readonly why: 'registration' | 'messenger';
   readonly untilMs: number;
   readonly invitationLink: string | null;

@@ -47,7 +47,7 @@ export interface MailingPorts
 }
 
 /** Returns a function that sends everything that is due. */
-export function createPdfMailings(ports: MailingPorts): () => Promise<void> {
+export function createPdfReminderSender(ports: MailingPorts): () => Promise<void> {
   const write = createSystemMailWriter(ports);
   return async () => {
     const { pdf } = ports.models;

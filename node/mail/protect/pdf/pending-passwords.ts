@@ -27,7 +27,7 @@ import {
 } from '#node/storage/spool/quarantine-folder.ts';
 import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
 import { sendToMessenger } from './pdf-passwords.ts';
-import { createPdfMailings, type MailingPorts } from './pdf-reminders.ts';
+import { createPdfReminderSender, type MailingPorts } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
 const MESSENGER_BACKOFF_MIN_MS = 30_000;
@@ -40,7 +40,7 @@ export interface PdfWaitPorts extends MailingPorts {
 }
 
 export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
-  const sendMailings = createPdfMailings(ports);
+  const sendReminders = createPdfReminderSender(ports);
   const listWaiting = createWaitingLister(ports.layout);
   const isMessengerDue = createBackoff(ports.nowMs);
 
@@ -59,7 +59,7 @@ export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
     };
     await runAll([
       ...(await listWaiting()).map((message) => () => releaseIfReady(message)),
-      async () => (await isLogWritable()) && sendMailings(), // Each must be recorded before it is sent.
+      async () => (await isLogWritable()) && sendReminders(), // Each must be recorded before it is sent.
     ]);
   }
 
@@ -98,13 +98,13 @@ async function isPdfReady(
 /** The same check for a message to a webmail mailbox. */
 async function isMailboxReady(
   ports: PdfWaitPorts,
-  { why, sender, recipient }: PdfWait,
+  { why: reason, sender, recipient }: PdfWait,
   isLogWritable: () => Promise<boolean>,
   isMessengerDue: (key: string) => boolean,
 ): Promise<boolean> {
   const { pdf } = ports.models;
   const account = getCurrentAccountForSender(ports.models, recipient, sender);
-  switch (why) {
+  switch (reason) {
     case 'registration':
       return account.invitedUntil === null || !pdf.policy.selfRegistration;
     case 'quorum': {

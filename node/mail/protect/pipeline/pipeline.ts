@@ -77,7 +77,7 @@ import { planDelivery } from './plan/plan.ts';
 import { withContentFindings } from './plan/search-content.ts';
 import { protectMessage } from './protect/protect.ts';
 import { rewriteMessage, subjectCommands } from './rewrite/rewrite.ts';
-import { spoolKeyCache } from './spool-key-cache.ts';
+import { createSpoolKeyCache } from './spool-key-cache.ts';
 
 const NONE_SENT: ReadonlySet<string> = new Set();
 
@@ -106,7 +106,7 @@ export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
 
 export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
   const keys = createKeysClient(settings.layout);
-  const decryptFileKey = spoolKeyCache(keys);
+  const decryptFileKey = createSpoolKeyCache(keys);
   const pdfKeys = createPdfKeysClient(settings.layout);
   const authentication = createMailAuthentication({
     signing: cachedSigning((version) => callMain('mailSigning', { version })),
@@ -139,12 +139,12 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
     const file = await openSpoolFile(job.path, decryptFileKey);
     try {
       const context = { job, isAdopted: priorProgress !== null, ports, requestFacts, authentication };
-      const mail = { header: withRequeueTime(file.header), octets: file.octets };
-      if (mail.header.isSystemMail) return await queueSystemMail(mail, priorProgress, writer, settings);
+      const message = { header: withRequeueTime(file.header), octets: file.octets };
+      if (message.header.isSystemMail) return await queueSystemMail(message, priorProgress, writer, settings);
       const result = priorProgress
-        ? await processAdopted(mail, priorProgress, context)
-        : await processMessage(mail, context);
-      return { ...result, report: { ...result.report, zone: mail.header.session.zone } };
+        ? await processAdopted(message, priorProgress, context)
+        : await processMessage(message, context);
+      return { ...result, report: { ...result.report, zone: message.header.session.zone } };
     } finally {
       file.close({ freeChunks: true });
       for (const scratch of scratches) scratch.close();
@@ -163,16 +163,16 @@ const withoutDecision = (report: MailReport): PipelineResult => ({ report, recor
 
 /** The entries were signed when they were generated. */
 async function queueSystemMail(
-  mail: ReceivedMail,
+  message: ReceivedMail,
   progress: PriorProgress | null,
   queue: QueueWriter,
   { layout }: PipelineSettings,
 ): Promise<PipelineResult> {
-  const { entries, toBounce } = listUnsentSystemMail(mail, progress, Date.now());
+  const { entries, toBounce } = listUnsentSystemMail(message, progress, Date.now());
   await queue.write(entries);
   for (const queueId of toBounce)
     submitQueueCommand(layout, { command: 'return', queueId, by: 'cluster' }, Date.now());
-  const report = emptyReport(mail.header.spoolId, null, mail.octets.sizeBytes);
+  const report = emptyReport(message.header.spoolId, null, message.octets.sizeBytes);
   const reports = entries.map(({ header }) => header.queueId);
   return { ...withoutDecision({ ...report, reports }), isSystemMail: true };
 }
@@ -316,15 +316,15 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
 /** A message from the quarantine carries its first decisions. For any other that may have been decided, they are reconstructed. */
 function findFirstDecisions(
   parsed: ParsedMail,
-  mail: DecryptedMail,
+  message: DecryptedMail,
   { job, isAdopted, ports }: JobContext,
 ): FirstDecisions | Promise<FirstDecisions> {
-  const { firstDecisions, isInterrupted, pdfWaited } = mail.header;
+  const { firstDecisions, isInterrupted, pdfWaited } = message.header;
   const isUnrecorded =
     firstDecisions === undefined && (isAdopted || job.isRetry || isInterrupted || pdfWaited);
   return isUnrecorded
-    ? reconstructDecisions(parsed, mail, isAdopted, ports)
-    : storedFirstDecisions(mail.header);
+    ? reconstructDecisions(parsed, message, isAdopted, ports)
+    : storedFirstDecisions(message.header);
 }
 
 /** Takes the plans from `outcome` instead of the stage `plan`. Returns the function that queues the result. */
@@ -364,9 +364,9 @@ async function resumeStages(
 
 async function enqueueRun(run: Run, timer: StageTimer, { job, ports }: JobContext): Promise<PipelineResult> {
   const header = headerWithDecisions(run.mail, run.decisions);
-  // Resumed runs can share a recipient, and must not remove each other's holds.
-  const mayHaveStaleHolds = job.isRetry === true && !ports.resumed;
-  const queued = await enqueueMessage({ ...run.mail, header }, mayHaveStaleHolds, ports);
+  // Resumed runs can share a recipient, and must not remove each other's quarantine entries.
+  const mayHaveStaleEntries = job.isRetry === true && !ports.resumed;
+  const queued = await enqueueMessage({ ...run.mail, header }, mayHaveStaleEntries, ports);
   const markers = job.isReplicated
     ? [...sealNotices(header, queued.notices), ...sealOutcome(header, describeOutcome(run, queued))]
     : [];
@@ -420,8 +420,8 @@ async function quarantineUnparsed(
 }
 
 /** The trace has one verdict per message: the worst of its versions. */
-function worstVerdict(mail: DecryptedMail): Verdict {
-  const verdicts = [...mail.versions.values()].map((version) => version.verdict);
+function worstVerdict(message: DecryptedMail): Verdict {
+  const verdicts = [...message.versions.values()].map((version) => version.verdict);
   const rank = (verdict: Verdict): number =>
     (verdict.encryption === 'not-opened' ? 2 : 0) + (verdict.signature === 'not-verified' ? 1 : 0);
   return verdicts.reduce(

@@ -9,7 +9,7 @@ import { type BoxSecret, openWithSecret, readEphemeralKey } from '#node/storage/
 
 const CACHE_TTL_MS = 5000; // Messages that are processed later than this request the secret again.
 
-export function spoolKeyCache(
+export function createSpoolKeyCache(
   keys: Pick<KeysPort, 'sealedKeySecret'>,
   ttlMs: number = CACHE_TTL_MS,
 ): (sealedKey: Uint8Array) => Promise<Uint8Array> {

@@ -89,7 +89,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     return opened?.expired === false ? opened.link : null;
   };
 
-  const askSender = createForgottenPasswordNotifier(deps);
+  const notifySender = createForgottenPasswordNotifier(deps);
 
   const createMeta = (partner: string, reason: string): CommandMeta => ({
     requestId: randomUUID(),
@@ -115,7 +115,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     return chosenLanguage ?? models.users.findDomain(link.writer)?.settings.language ?? 'en';
   }
 
-  async function open(opened: OpenedLink | null, kind: 'reply' | 'invitation'): Promise<LinkState> {
+  async function describeLink(opened: OpenedLink | null, kind: 'reply' | 'invitation'): Promise<LinkState> {
     if (!opened) return { kind: 'unknown' };
     const { link, expired } = opened;
     const language = getLanguage({ ...link, pairSender: link.sender });
@@ -160,7 +160,9 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
   return {
     async open({ link }) {
       const reply = await openLinkToken('pdf-reply', link);
-      return reply ? open(reply, 'reply') : open(await openLinkToken('pdf-invitation', link), 'invitation');
+      return reply
+        ? describeLink(reply, 'reply')
+        : describeLink(await openLinkToken('pdf-invitation', link), 'invitation');
     },
 
     async signIn({ link: token, password, address }) {
@@ -218,7 +220,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     askSender: ({ link: token }) =>
       orUnavailable(async () => {
         const link = await openValidLink(token);
-        return { kind: link && (await askSender(link)) ? 'asked' : 'expired' } as const;
+        return { kind: link && (await notifySender(link)) ? 'asked' : 'expired' } as const;
       }),
 
     confirm: ({ pending, code, address }) =>

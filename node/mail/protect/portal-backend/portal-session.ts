@@ -47,7 +47,7 @@ export async function loadValidSession(deps: SessionDeps, token: string): Promis
   ]);
   const name = sessionName(session);
   if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === name)) return null;
-  if (session.method) return pair.passwords.length > 0 ? session : null; // Unless the recipient was erased.
+  if (session.method) return pair.passwords.length > 0 ? session : null; // An erased recipient has no passwords.
   const opened = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
   return isSessionValid(pair, opened, nowMs) ? session : null;
 }
@@ -119,7 +119,7 @@ export function newSession(link: PdfLink, token: string, password: number, nowMs
 }
 
 /**
- * Continues a valid session for another message of the same pair, if what the recipient proved also opens that message.
+ * Continues a valid session for another message of the same pair, if the recipient's credentials also open it.
  * `codes` are the methods that its rule allows.
  */
 export async function continueSession(

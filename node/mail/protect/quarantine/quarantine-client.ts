@@ -15,7 +15,7 @@ import { QUARANTINE_METHODS, type QuarantinePort } from './quarantine-port.ts';
 const QUEUE_WAIT_MS = 5000;
 
 /** In a cluster, `protect` queues the entries so that they are replicated. They are queued directly if it does not respond. */
-export function systemQueueClient(
+export function createSystemQueueClient(
   layout: Layout,
   protect: Pick<SpoolCalls, 'queueSystemMail'>,
 ): Pick<QueueWriter, 'write'> {
@@ -34,7 +34,7 @@ export function systemQueueClient(
   };
 }
 
-export function quarantineClient(layout: Layout): QuarantinePort & { close(): void } {
+export function createQuarantineClient(layout: Layout): QuarantinePort & { close(): void } {
   const { call, close } = createIpcClient<QuarantinePort>(layout.quarantineSocket);
   return { ...portClient<QuarantinePort>(QUARANTINE_METHODS, call), close };
 }

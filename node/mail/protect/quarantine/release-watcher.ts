@@ -125,8 +125,8 @@ function release({ layout, log }: ReleasePorts, holdId: string, reason: string):
 }
 
 /** Determines the methods now available for a quarantined recipient, with the same request as the pipeline. */
-export const availableMethods =
-  ({ webmail }: Pick<ReadModels, 'webmail'>, handle: CallMain): ReleasePorts['possible'] =>
+export const createMethodFinder =
+  ({ webmail }: Pick<ReadModels, 'webmail'>, callMain: CallMain): ReleasePorts['possible'] =>
   async (
     address,
     toClient,
@@ -136,7 +136,7 @@ export const availableMethods =
     const base = { sender, claim: directClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], cachedRuleSets: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = await handle('facts', request).catch(nullIfUnavailable);
+    const facts = await callMain('facts', request).catch(nullIfUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
     const keys = toClient ? recipientFacts?.client : recipientFacts;
     if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];

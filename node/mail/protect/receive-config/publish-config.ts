@@ -64,8 +64,8 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
     // Mail still arrives for former names, and for former employees who have a successor.
     for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
     for (const { address } of delegations.all())
-      for (const item of [address, ...directory.listAccountAddresses(address).former])
-        addresses.add(item.toLowerCase());
+      for (const knownAddress of [address, ...directory.listAccountAddresses(address).former])
+        addresses.add(knownAddress.toLowerCase());
   }
   return {
     v: 1,
@@ -95,8 +95,8 @@ function buildDevicesFile({ devices, certificates: knownCertificates }: ReadMode
     certificate.by === 'fingerprint' && knownCertificates.get(certificate.sha256)?.status === 'revoked';
   const enabled = devices.all().filter(({ isOn }) => isOn);
   const authorities = enabled.flatMap(({ certificates }) =>
-    certificates.flatMap((item) =>
-      item.by === 'name' && item.authority !== 'public' ? [item.authority] : [],
+    certificates.flatMap((certificate) =>
+      certificate.by === 'name' && certificate.authority !== 'public' ? [certificate.authority] : [],
     ),
   );
   return {
@@ -109,7 +109,7 @@ function buildDevicesFile({ devices, certificates: knownCertificates }: ReadMode
       mailsPerHour: settings.mailsPerHour,
       endsAtMs: settings.endsAtMs,
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier, untilMs })),
-      certificates: certificates.filter((item) => !isRevoked(item)).map(toPublishedCertificate),
+      certificates: certificates.filter((certificate) => !isRevoked(certificate)).map(toPublishedCertificate),
     })),
     authorities: [...new Set(authorities)].sort(),
   };

@@ -34,14 +34,14 @@ interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
 }
 
 export interface ChallengeHandler {
-  isExpected(mail: ChallengeMessage): Promise<boolean>;
-  respond(mail: Request<MainPort['challengeResponse']>): Promise<string | null>;
+  isExpected(message: ChallengeMessage): Promise<boolean>;
+  respond(message: Request<MainPort['challengeResponse']>): Promise<string | null>;
 }
 
 type WaitingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 type OpenRequest = WaitingRequest & { readonly order: StoredOrder };
 
-export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
+export function createChallengeHandler(ports: ChallengePorts): ChallengeHandler {
   const { models, waitForModels, ledger, node, nowMs } = ports;
 
   /** Returns null unless the address has a pending request to an ACME CA. */
@@ -82,20 +82,20 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   }
 
   return {
-    isExpected: async (mail) => (await findOpenRequest(mail)) !== null,
-    async respond(mail) {
-      const request = await findOpenRequest(mail);
+    isExpected: async (message) => (await findOpenRequest(message)) !== null,
+    async respond(message) {
+      const request = await findOpenRequest(message);
       if (!request) return null;
       const { order, askAt, resume } = request;
-      const { problem, spoolId } = mail;
+      const { problem, spoolId } = message;
       if (problem !== null) {
         // Record only the first problem: anyone can send such messages, each with a different fault.
         if (!order.answered && order.problem === undefined) {
-          await record(mail, { ...order, problem }, [resume, askAt]);
+          await record(message, { ...order, problem }, [resume, askAt]);
         }
         return null;
       }
-      const response = challengeResponse(order, mail.token);
+      const response = challengeResponse(order, message.token);
       if (order.answered?.response === response) {
         // Respond again for the same message, whose first run may not have completed.
         return order.answered.mail === spoolId ? response : null;
@@ -103,7 +103,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
       const { problem: _, ...rest } = order;
       const atMs = nowMs();
       const answered = { ...rest, answered: { mail: spoolId, response, atMs } };
-      return (await record(mail, answered, [resume, atMs])) ? response : null;
+      return (await record(message, answered, [resume, atMs])) ? response : null;
     },
   };
 }

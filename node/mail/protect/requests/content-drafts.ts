@@ -21,7 +21,7 @@ export function hasContentConditions(ruleSet: RuleSet): boolean {
 }
 
 /** The organisation's own draft, and the shared one while the shared rules apply to it. */
-export function contentDrafts(
+export function listContentDrafts(
   policy: PolicyProjection,
   { organisation, known }: Request<MainPort['contentDrafts']>,
 ): Result<MainPort['contentDrafts']> {

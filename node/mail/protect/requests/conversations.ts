@@ -36,8 +36,11 @@ export async function awaitOriginals(
   return isInside ? replyOrder.reasonToWait(spoolId, thread.referenced) : null;
 }
 
-/** Nothing in such a forward shows whether another gateway has decrypted its original, so it counts as protected. */
-export function marksWhilePartitioned(
+/**
+ * During a partition, a forward without references counts as protected: another gateway may have decrypted
+ * its original.
+ */
+export function presumeMarksIfPartitioned(
   { replyOrder }: ConversationPorts,
   { zone, thread }: FactsRequest,
 ): Marks {
@@ -46,7 +49,10 @@ export function marksWhilePartitioned(
   return isUncertain ? MARK.encrypted : 0;
 }
 
-/** Whether a message without marks counts as protected, because they may be missing. Defers it if they are due shortly. */
+/**
+ * Whether an unmarked message counts as protected because its marks may be missing.
+ * Throws to defer the message if the marks are expected shortly.
+ */
 export function isPresumedProtected(ports: ConversationPorts, request: FactsRequest): boolean {
   if (request.zone !== 'inside' || !request.thread?.referenced.length) return false;
   const state = ports.hasOtherGateways?.() ? ports.conversations.state() : 'complete';
@@ -68,14 +74,14 @@ function mayFollowOwnMessage({ models }: ConversationPorts, { thread, claim, clo
   const { referenced = [], own = [] } = thread ?? {};
   const isMailDomain = (domain: string): boolean => models.users.findDomain(`postmaster@${domain}`) !== null;
   // A redirected message has the ID that its external author gave it.
-  const ownSystems = idDomains(claim.isForwarded ? [] : own)
+  const ownSystems = extractIdDomains(claim.isForwarded ? [] : own)
     .filter((domain) => !isMailDomain(domain))
     .map(parentDomain);
   const isInternalDomain = (domain: string): boolean =>
     isMailDomain(domain) ||
     ownSystems.includes(domain) ||
     (cloud !== undefined && CLOUD_ID_DOMAIN.test(domain));
-  const domains = idDomains(referenced);
+  const domains = extractIdDomains(referenced);
   return (
     domains.length === 0 ||
     referenced.includes(BARE_FORWARD_KEY) ||
@@ -83,7 +89,7 @@ function mayFollowOwnMessage({ models }: ConversationPorts, { thread, claim, clo
   );
 }
 
-const idDomains = (keys: readonly string[]): string[] =>
+const extractIdDomains = (keys: readonly string[]): string[] =>
   keys.flatMap((key) => /^<[^@]*@(.+)>$/.exec(key)?.[1]?.toLowerCase() ?? []);
 
 export async function findConversation(
@@ -96,14 +102,14 @@ export async function findConversation(
   const keys = ids.length === 1 ? [...referenced, ...ids.map(presumedKey)] : referenced;
   const stored = await ports.conversations.find(keys);
   const marks = keys.reduce(
-    (combined, key, index) => combined | (stored[index] || marksByIdFormat(ports, key)),
+    (combined, key, index) => combined | (stored[index] || inferMarksFromId(ports, key)),
     0,
   );
-  return marks || marksByTag(ports, referenced, organisation);
+  return marks || inferMarksFromTag(ports, referenced, organisation);
 }
 
 /** Messages from excluded partners are tagged too, so with exceptions the tag counts only if the original is not named. */
-function marksByTag(
+function inferMarksFromTag(
   { models }: ConversationPorts,
   referenced: readonly string[],
   organisation: string,
@@ -115,7 +121,7 @@ function marksByTag(
 }
 
 /** Recognises our own Message-IDs without a record, which may have expired, predate the upgrade or be on another gateway. */
-function marksByIdFormat({ models, settings }: ConversationPorts, key: string): Marks {
+function inferMarksFromId({ models, settings }: ConversationPorts, key: string): Marks {
   if (key === UNREAD_MESSAGE_KEY) return MARK.encrypted;
   if (models.contact.wasEverOpen && VISITOR_ID.test(key)) return MARK.visitor;
   const reference = parseConversationReference(key);

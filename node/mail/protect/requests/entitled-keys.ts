@@ -14,18 +14,18 @@ import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { DecryptKeys, MainPort } from '../pipeline/contracts/requests.ts';
-import { addressesOfOwner } from './recipient-facts.ts';
+import { listOwnerAddresses } from './recipient-facts.ts';
 
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
-export function addressesOfUser(models: ReadModels, address: string): string[] {
+export function listUserAddresses(models: ReadModels, address: string): string[] {
   const { directory, users } = models;
   const organisation = users.findOrganisation(address);
   const candidates = userAddressVariants(models, address).flatMap((name) => {
     if (directory.listAccountAddresses(name).former.includes(entryKey(name))) return [name];
     // An entry may list a colleague's primary address as an alias, but the colleague gets that mail.
     const user = directory.findPrimaryAddress(name);
-    return addressesOfOwner(models, name).filter(
-      (item) => (directory.findPrimaryAddress(item) ?? user) === user,
+    return listOwnerAddresses(models, name).filter(
+      (alias) => (directory.findPrimaryAddress(alias) ?? user) === user,
     );
   });
   return [...new Set(candidates)].filter(
@@ -36,7 +36,7 @@ export function addressesOfUser(models: ReadModels, address: string): string[] {
 }
 
 /** The personal keys of `addresses`, and the domain keys of those in `withDomain`. Retired and expired keys are included. */
-export function keysOfAddresses(
+export function collectDecryptKeys(
   models: ReadModels,
   addresses: readonly string[],
   withDomain: readonly string[],
@@ -77,13 +77,13 @@ function withoutInheritedKeys(
   };
 }
 
-export async function entitledKeys(
+export async function findEntitledKeys(
   { models, findDeliveries }: { readonly models: ReadModels; readonly findDeliveries: FindDeliveries },
   { address, ciphertext }: Request<MainPort['entitledKeys']>,
 ): Promise<Result<MainPort['entitledKeys']>> {
-  const addresses = addressesOfUser(models, address);
+  const addresses = listUserAddresses(models, address);
   const collectKeys = (withDomain: readonly string[]): DecryptKeys =>
-    withoutInheritedKeys(models, addresses, keysOfAddresses(models, addresses, withDomain));
+    withoutInheritedKeys(models, addresses, collectDecryptKeys(models, addresses, withDomain));
   const personal = collectKeys([]);
   if (countKeys(collectKeys(addresses)) === countKeys(personal)) return { ...personal, isUnconfirmed: false };
   const { deliveries, isComplete } = await findDeliveries(ciphertext);
@@ -92,7 +92,7 @@ export async function entitledKeys(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
         atMs >= models.directory.takenAtMs(name) &&
-        userAddressVariants(models, recipient).some((item) => addressKey(item) === addressKey(name)),
+        userAddressVariants(models, recipient).some((alias) => addressKey(alias) === addressKey(name)),
     ),
   );
   return { ...collectKeys(confirmed), isUnconfirmed: confirmed.length === 0 && !isComplete };

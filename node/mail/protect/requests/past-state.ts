@@ -141,7 +141,7 @@ export function createPastStates(ports: Ports): PastStates {
     isAdopted: boolean,
   ): Promise<Change[] | null> {
     const changes = await changesAfterPosition(position);
-    // A gateway whose log was lagging may have caught up, and decided by a state that is neither that one nor today's.
+    // A gateway whose log was lagging may have caught up, and used a state between the two.
     const missed = changes.filter((change) => change.atMs <= atMs);
     return isAdopted && missed.length > 0 && missed.length < changes.length ? null : changes;
   }

@@ -16,7 +16,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The organisation that a listener is bound to; null if it is shared. */
-export const listenerOrganisationLookup =
+export const createListenerOrganisationLookup =
   ({ receive }: Pick<Settings, 'receive'>) =>
   (name: string): string | null =>
     receive.listeners.find((listener) => listener.name === name)?.organisation ?? null;
@@ -57,13 +57,13 @@ export function resolvePolicyScope(
   boundTo: string | null,
 ): PolicyScope {
   const { sender, claim, zone, recipients } = request;
-  const organisationOf = (address: string): string | null => models.users.findOrganisation(address);
+  const findOrganisation = (address: string): string | null => models.users.findOrganisation(address);
   const isInside = zone === 'inside';
   const sendingOrganisation = isInside
-    ? (boundTo ?? resolveMessageOrganisation(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
+    ? (boundTo ?? resolveMessageOrganisation(claim, sender, findOrganisation) ?? FIRST_ORGANISATION)
     : null;
   const usedRuleSets = new Map<string, SentRuleSet>();
-  const ruleSetFor = (organisation: string): RuleSetRef => {
+  const selectRuleSet = (organisation: string): RuleSetRef => {
     const published = models.policy.getEffective(organisation);
     if (!published)
       throw Object.assign(new Error('no rule set has been published yet'), { code: 'unavailable' });
@@ -71,17 +71,17 @@ export function resolvePolicyScope(
     usedRuleSets.set(position, { owner: published.owner, position, ruleSet: published.book });
     return { organisation, position };
   };
-  const organisationFor = (recipient: string): string =>
-    sendingOrganisation ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
+  const resolveOrganisation = (recipient: string): string =>
+    sendingOrganisation ?? findOrganisation(recipient) ?? FIRST_ORGANISATION;
   const ruleSetByRecipient = new Map(
-    recipients.map((address) => [address, ruleSetFor(organisationFor(address))]),
+    recipients.map((address) => [address, selectRuleSet(resolveOrganisation(address))]),
   );
   const [first] = ruleSetByRecipient.values();
   const ruleBook =
     sendingOrganisation === null
-      ? (first ?? ruleSetFor(FIRST_ORGANISATION))
-      : ruleSetFor(sendingOrganisation);
-  const senderOrganisation = sender === null ? null : organisationOf(sender);
+      ? (first ?? selectRuleSet(FIRST_ORGANISATION))
+      : selectRuleSet(sendingOrganisation);
+  const senderOrganisation = sender === null ? null : findOrganisation(sender);
   return {
     ruleBook,
     newRuleBooks: [...usedRuleSets.values()].filter(
@@ -89,15 +89,15 @@ export function resolvePolicyScope(
     ),
     forRecipient: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleBook,
     isInternal: (address) => {
-      const owner = organisationOf(address);
+      const owner = findOrganisation(address);
       return sendingOrganisation === null ? owner !== null : owner === sendingOrganisation;
     },
     owners: changedDomainOwners(models, request),
     reentersGateway: (recipient) => {
-      const owner = organisationOf(recipient);
+      const owner = findOrganisation(recipient);
       return sendingOrganisation !== null && owner !== null && owner !== sendingOrganisation;
     },
     isSenderInOtherOrganisation: (recipient) =>
-      !isInside && senderOrganisation !== null && senderOrganisation !== organisationOf(recipient),
+      !isInside && senderOrganisation !== null && senderOrganisation !== findOrganisation(recipient),
   };
 }

@@ -37,7 +37,7 @@ import { checkUnattributedUpload } from '#projections/upload-trust.ts';
 import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
 import type { UserDirectory } from '../directory/user-directory.ts';
 import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests.ts';
-import { type NumberPorts, smsFacts } from '../sms/phone-numbers.ts';
+import { gatherSmsFacts, type NumberPorts } from '../sms/phone-numbers.ts';
 import { isForeignAccount } from '../webmail/account-owner.ts';
 import type { PolicyScope } from './policy-scope.ts';
 
@@ -94,7 +94,7 @@ export const visibleUserFacts = (
 ): UserFacts =>
   directory.getUserFacts(address, visibleLists(models, organisation, address, restrictedTo !== undefined));
 
-export async function recipientKeys(
+export async function gatherRecipientKeys(
   ports: RecipientPorts,
   request: FactsRequest,
   scope: PolicyScope,
@@ -106,7 +106,7 @@ export async function recipientKeys(
   const ownNames = userAddressVariants(models, address);
   const strictProfile = names
     .map((name) => mandatoryProfile(models.partners.getEffective(name)))
-    .find((item) => item !== null);
+    .find((profile) => profile !== null);
   const { organisation } = scope.forRecipient(address);
   const { discovered, ...found } = await findEncryptionKeys(
     ports,
@@ -115,7 +115,7 @@ export async function recipientKeys(
     organisation,
     request.allowedMethods?.get(address),
   );
-  const hasOneKind = !discovered && !found.certificate.found !== !found.openPgp.found;
+  const hasOneKind = !discovered && Boolean(found.certificate.found) !== Boolean(found.openPgp.found);
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const failedLookup =
     discovered?.unusable ??
@@ -147,22 +147,22 @@ export async function recipientKeys(
     form: names.map((name) => models.partners.getEffective(name).form).find((value) => value !== undefined),
     openPgpKey: openPgp.found,
     noOpenPgpKeyReason: openPgp.reason,
-    ...(isInternal && { client: await clientKeys(ports, address, nowMs) }),
+    ...(isInternal && { client: await resolveClientKeys(ports, address, nowMs) }),
     keySearch: discovered ? joinReasons([searchSummary, discovered.origin].filter(Boolean)) : searchSummary,
     // `name+tag@` is the same user, so the keys of both names may decrypt.
     decryptCertificates: ownNames.flatMap((name) => listDecryptionCertificates(models, name)),
     decryptOpenPgp: ownNames.flatMap((name) => listDecryptionOpenPgpKeys(models, name)),
-    pdf: pdfFacts(models, request, scope, address, nowMs),
-    ...webmailFacts(models, request, scope, address),
-    ...(await smsFacts(ports, request.sender, address, person)),
+    pdf: gatherPdfFacts(models, request, scope, address, nowMs),
+    ...gatherWebmailFacts(models, request, scope, address),
+    ...(await gatherSmsFacts(ports, request.sender, address, person)),
     ...(strictProfile && { exactProfile: strictProfile }),
   };
 }
 
 /** The earliest and the latest possible time, each with a validator for it. Empty while the clock is trusted. */
 function clockBoundValidators({ clock, nowMs, validator }: RecipientPorts): [number, EncryptionValidator][] {
-  const doubt = clock?.uncertainty();
-  return (doubt ? timeBounds(nowMs(), doubt) : []).map((atMs) => [
+  const uncertainty = clock?.uncertainty();
+  return (uncertainty ? timeBounds(nowMs(), uncertainty) : []).map((atMs) => [
     atMs,
     {
       canEncrypt: (certificate) => validator.canEncrypt(certificate, atMs),
@@ -194,7 +194,7 @@ async function findClockDependentKeys(
   return { failure: 'key-lookup-failed', methods: [...methods], why: CLOCK_UNCERTAIN };
 }
 
-async function clientKeys(ports: RecipientPorts, address: string, nowMs: number): Promise<ClientKeys> {
+async function resolveClientKeys(ports: RecipientPorts, address: string, nowMs: number): Promise<ClientKeys> {
   const currentKeys = await findClientKeys(ports.models, address, ports.validator, nowMs);
   for (const [atMs, validator] of clockBoundValidators(ports)) {
     const keysAtBound = await findClientKeys(ports.models, address, validator, atMs);
@@ -221,7 +221,7 @@ function getCapabilities(models: ReadModels, address: string): AlgorithmIdentifi
 const mayReceivePasswords = (sender: string | null, scope: PolicyScope): boolean =>
   sender !== null && !isRewrittenSender(sender) && scope.isInternal(sender);
 
-function webmailFacts(
+function gatherWebmailFacts(
   models: ReadModels,
   { sender, zone, receivedAtMs: receivedAt, restrictedTo }: FactsRequest,
   scope: PolicyScope,
@@ -253,7 +253,7 @@ function webmailFacts(
   return { webmail: resetNeedsApproval ? { ...facts, resetNeedsApproval } : facts };
 }
 
-function pdfFacts(
+function gatherPdfFacts(
   models: ReadModels,
   request: FactsRequest,
   scope: PolicyScope,
@@ -310,9 +310,9 @@ export async function findAbsence(
   );
   // A delegate's mail domain may since have been removed or moved to another organisation.
   const organisation = users.findOrganisation(address);
-  const eligible = delegates.filter((reader) => users.findOrganisation(reader.address) === organisation);
+  const eligible = delegates.filter((delegate) => users.findOrganisation(delegate.address) === organisation);
   if (eligible.length === 0) return undefined;
-  const withKeys = eligible.map(async (reader) => ({ ...(await getKeys(reader.address)), ...reader }));
+  const withKeys = eligible.map(async (delegate) => ({ ...(await getKeys(delegate.address)), ...delegate }));
   return { alone: delegatesOnly, readers: await Promise.all(withKeys) };
 }
 
@@ -320,22 +320,25 @@ export async function findAbsence(
 function findDelegation(models: ReadModels, absentUser: string, atMs: number): DelegationState {
   const { delegations, directory } = models;
   const found = userAddressVariants(models, absentUser)
-    .flatMap((name) => addressesOfOwner(models, name))
+    .flatMap((name) => listOwnerAddresses(models, name))
     // A delegation from before the address was reassigned belongs to its previous owner.
     .filter((address) => delegations.changedAtMs(address) >= directory.takenAtMs(address))
     .map((address) => delegations.get(address));
-  return found.find((item) => item !== null && item.from <= atMs && atMs < item.until) ?? null;
+  return (
+    found.find((delegation) => delegation !== null && delegation.from <= atMs && atMs < delegation.until) ??
+    null
+  );
 }
 
 /** Includes addresses from before a rename, and those of users who have left. */
-export function addressesOfOwner(
+export function listOwnerAddresses(
   { directory, users }: Pick<ReadModels, 'directory' | 'users'>,
   address: string,
 ): string[] {
   const listed = directory.listAddresses(address);
   const { present: currentAddresses, former } = directory.listAccountAddresses(address);
   // An operator may have reassigned it to someone who is in no list.
-  const isReassigned = (item: string): boolean => users.findEnrolled(item)?.byOperator === true;
+  const isReassigned = (alias: string): boolean => users.findEnrolled(alias)?.byOperator === true;
   if (former.includes(entryKey(address)) && isReassigned(address)) return listed;
-  return [...new Set([...listed, ...currentAddresses, ...former.filter((item) => !isReassigned(item))])];
+  return [...new Set([...listed, ...currentAddresses, ...former.filter((alias) => !isReassigned(alias))])];
 }

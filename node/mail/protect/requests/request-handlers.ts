@@ -59,18 +59,18 @@ import type { NumberPorts } from '../sms/phone-numbers.ts';
 import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
 import type { CertificateWaits } from './await-certificate.ts';
-import { contentDrafts, hasContentConditions } from './content-drafts.ts';
+import { hasContentConditions, listContentDrafts } from './content-drafts.ts';
 import {
   awaitOriginals,
   type ConversationPorts,
   findConversation,
   isPresumedProtected,
-  marksWhilePartitioned,
+  presumeMarksIfPartitioned,
 } from './conversations.ts';
-import { entitledKeys } from './entitled-keys.ts';
+import { findEntitledKeys } from './entitled-keys.ts';
 import type { PastStates } from './past-state.ts';
 import { type PolicyScope, resolvePolicyScope } from './policy-scope.ts';
-import { findAbsence, findPartnerKeys, recipientKeys, visibleUserFacts } from './recipient-facts.ts';
+import { findAbsence, findPartnerKeys, gatherRecipientKeys, visibleUserFacts } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
@@ -86,9 +86,11 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly activateFor?: (recipients: readonly string[]) => Promise<void>;
   readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
   readonly phoneNumber?: Handlers<MainPort>['phoneNumber'];
+  /** Whether the keys with these IDs have been stored. */
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;
   readonly mailbox: MailboxHandler;
+  /** Recalls a message. */
   readonly takeBack: (request: RecallRequest) => Promise<RecallResponse>;
   readonly recalledWhileWaiting: (
     message: Request<MainPort['recalledWhileWaiting']>,
@@ -114,10 +116,10 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
 }
 
 export function createRequestHandler(ports: HandlerPorts): CallMain {
-  const checkAlertQuota = alertRateLimiter(ports.nowMs);
+  const checkAlertQuota = createAlertRateLimiter(ports.nowMs);
   const handlers: Handlers<MainPort> = {
-    challengeExpected: (mail) => ports.challenges.isExpected(mail),
-    challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
+    challengeExpected: (message) => ports.challenges.isExpected(message),
+    challengeResponse: async (message) => ({ response: await ports.challenges.respond(message) }),
     facts: async (params) => {
       const waitReason = await awaitOriginals(ports, params);
       await ports.activateFor?.(params.recipients);
@@ -129,7 +131,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       const knownMarks = await findConversation(ports, keys, facts.ruleSetRef.organisation);
       if (knownMarks === 0 && waitReason !== null)
         throw Object.assign(new Error(waitReason), { code: 'unavailable' });
-      const conversationMarks = knownMarks || marksWhilePartitioned(ports, params);
+      const conversationMarks = knownMarks || presumeMarksIfPartitioned(ports, params);
       if (conversationMarks !== 0) return { ...facts, conversationMarks };
       if (!isPresumedProtected(ports, params)) return facts;
       return { ...facts, conversationMarks: MARK.encrypted, areMarksPresumed: true };
@@ -145,9 +147,9 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     },
     tlsMethod: async ({ address, isThroughCloud }) =>
       (await ports.lookUpTls?.(address, { isThroughCloud })) ?? { level: null, cause: '' },
-    signingKeys: (params) => signingKeysFor(ports, params),
+    signingKeys: (params) => getSigningKeys(ports, params),
     keysToSend: async ({ address, kinds, ...message }) => {
-      if (kinds.includes('smime')) await signingKeysFor(ports, { address, method: 'smime', ...message });
+      if (kinds.includes('smime')) await getSigningKeys(ports, { address, method: 'smime', ...message });
       return collectKeysToSend(ports, address, kinds);
     },
     signer: (params) => validateSigner(ports, params),
@@ -173,7 +175,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
         findDiscoveredDomain(ports.models, address) !== null ||
         (allSources.length > 0 &&
           sources.length === 0 &&
-          (await availableMethods(ports, address)).length > 0);
+          (await listAvailableMethods(ports, address)).length > 0);
       return { sources, waitMs, hasKey };
     },
     askKeySource: ({ source, address, withinMs }) => ports.search.query(source, address, withinMs),
@@ -186,7 +188,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
       if (found.mail && !ports.clock?.uncertainty())
         ports.search.markUsed(found.source, found.address, found.problem);
-      return { possible: await availableMethods(ports, found.address) };
+      return { possible: await listAvailableMethods(ports, found.address) };
     },
     phoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,
     pdfPassword: (params) => ports.pdfPassword(params),
@@ -199,9 +201,9 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     },
     recalledWhileWaiting: (params) => ports.recalledWhileWaiting(params),
     uploadLinks: async (params) => (await ports.uploadLinks?.(params)) ?? new Map(),
-    contentDrafts: async (params) => contentDrafts(ports.models.policy, params),
+    contentDrafts: async (params) => listContentDrafts(ports.models.policy, params),
     alertTurn: async ({ to, rules }) => checkAlertQuota(to, rules),
-    entitledKeys: (params) => entitledKeys(ports, params),
+    entitledKeys: (params) => findEntitledKeys(ports, params),
     openPgpSigners: async (params) => findOpenPgpSigners(ports.models, params),
     mailSigning: async ({ version }) => {
       const signing = buildMailSigning(ports.models);
@@ -211,7 +213,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
   return callHandlers<MainPort>(handlers);
 }
 
-async function signingKeysFor(
+async function getSigningKeys(
   ports: HandlerPorts,
   request: Request<MainPort['signingKeys']>,
 ): Promise<Result<MainPort['signingKeys']>> {
@@ -227,10 +229,10 @@ async function validateSigner(
   { validator, clock, nowMs }: HandlerPorts,
   query: SignerQuery,
 ): Promise<SignerResult> {
-  const doubt = clock?.uncertainty();
+  const uncertainty = clock?.uncertainty();
   const result = await validator.validateSigner(query);
-  if (!doubt) return result;
-  const [earliestMs] = timeBounds(nowMs(), doubt);
+  if (!uncertainty) return result;
+  const [earliestMs] = timeBounds(nowMs(), uncertainty);
   const earlier = query.isProven ? result : await validator.validateSigner({ ...query, atMs: earliestMs });
   if (result.problem !== earlier.problem || result.problem === 'revocation-unknown')
     throw clockUncertainError("the validity of the signer's certificate");
@@ -247,10 +249,10 @@ async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<
     const { listener = '', cloud } = request;
     const boundTo = cloud ? findCloudOrganisation(models, cloud) : ports.organisationOfListener(listener);
     const scope = resolvePolicyScope(models, request, boundTo);
-    const facts = policyFacts(models, request, scope, ports.nowMs());
+    const facts = gatherPolicyFacts(models, request, scope, ports.nowMs());
     const sender = facts.author.address ?? request.sender;
     const getKeys = (address: string): Promise<RecipientKeys> =>
-      recipientKeys(ports, { ...request, sender }, scope, address);
+      gatherRecipientKeys(ports, { ...request, sender }, scope, address);
     const visibleSenderFacts = ({ organisation }: RuleSetRef): UserFacts =>
       mergeSenderFacts(
         (address) => visibleUserFacts(ports, request, organisation, address),
@@ -303,7 +305,7 @@ async function factsAtAcceptance(
   return gatherFacts({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);
 }
 
-function policyFacts(
+function gatherPolicyFacts(
   models: ReadModels,
   request: FactsRequest,
   scope: PolicyScope,
@@ -350,7 +352,7 @@ function policyFacts(
   };
 }
 
-async function availableMethods(ports: HandlerPorts, address: string): Promise<SignMethod[]> {
+async function listAvailableMethods(ports: HandlerPorts, address: string): Promise<SignMethod[]> {
   const { certificate, openPgp } = await findPartnerKeys(ports, address, ports.nowMs());
   return [
     ...(certificate.found ? (['smime'] as const) : []),
@@ -374,7 +376,7 @@ function testedFields(ruleSet: RuleSet | undefined): readonly string[] {
  *
  * The counters are in memory, so a restart resets them.
  */
-function alertRateLimiter(nowMs: () => number): (to: string, rules: string) => AlertQuota {
+function createAlertRateLimiter(nowMs: () => number): (to: string, rules: string) => AlertQuota {
   const counters = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTERS_MAX);
   return (to, rules) => {
     const key = `${to}\n${rules}`;

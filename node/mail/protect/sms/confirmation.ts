@@ -26,7 +26,7 @@ export function findConfirmationProblem(status: number, bytes: Uint8Array): stri
   if (error !== null) return error;
   const text = bodyText(bytes);
   const fields = jsonFields(text, DEPTH);
-  // Infobip's `status` is an object, which is judged by its `groupName`.
+  // Infobip's `status` is an object, whose `groupName` holds the outcome.
   const outcomes = fields
     .filter(([name]) => OUTCOME_FIELD.test(name) || PROVIDER_FIELDS.includes(name))
     .filter(([, value]) => !(value instanceof Object && 'groupName' in value))

@@ -21,11 +21,11 @@ export interface NumberPorts {
   readonly keys: Pick<KeysPort, 'openPhoneNumber'>;
 }
 
-const sourceOf = ({ sms, phoneNumbers }: Models, address: string, user: UserFacts): NumberSource =>
+const resolveSource = ({ sms, phoneNumbers }: Models, address: string, user: UserFacts): NumberSource =>
   findNumberSource(sms.configuration.settings, phoneNumbers.getState(addressKey(address)), user);
 
 /** What the rules need to know for a message from `sender`. Empty if there is no provider. */
-export async function smsFacts(
+export async function gatherSmsFacts(
   { models, keys }: Omit<NumberPorts, 'directory'>,
   sender: string | null,
   address: string,
@@ -33,7 +33,7 @@ export async function smsFacts(
 ): Promise<Pick<RecipientKeys, 'sms' | 'numberFromOtherSenders'>> {
   const { settings } = models.sms.configuration;
   if (!settings.provider) return {};
-  const source = sourceOf(models, address, user);
+  const source = resolveSource(models, address, user);
   const secret = recordFromOtherSenders(source, sender)?.secret;
   // A number that cannot be decrypted matches none, and must not stop the recipient's mail.
   if (secret)
@@ -52,7 +52,7 @@ export async function lookUpNumber(
 ): Promise<{ source: NumberSource; number: string | null }> {
   const isSetByOperator = models.phoneNumbers.getState(addressKey(address))?.givenBy === null;
   if (!isSetByOperator) await directory.prefetch([address]);
-  const source = sourceOf(models, address, directory.getUserFacts(address));
+  const source = resolveSource(models, address, directory.getUserFacts(address));
   if (source.kind === 'record')
     return { source, number: await keys.openPhoneNumber({ address, secret: source.record.secret }) };
   return { source, number: source.kind === 'directory' ? source.number : null };

@@ -28,7 +28,7 @@ export interface PipelineStateWriter {
   readonly reasons: ReadonlyMap<string, string>;
 }
 
-export function pipelineStateWriter({
+export function createPipelineStateWriter({
   pipelineState: path,
 }: Pick<Layout, 'pipelineState'>): PipelineStateWriter {
   const reasons = new Map<string, string>();

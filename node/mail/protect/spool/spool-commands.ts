@@ -55,7 +55,7 @@ interface SpoolCommandPorts extends SystemQueuePorts {
   readonly isPaused: () => boolean;
 }
 
-export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
+export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
   const { layout, keys, dispatch, isPaused } = ports;
 
   const readHeader = async (spoolId: string): Promise<SpoolHeader> =>

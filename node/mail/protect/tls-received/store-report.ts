@@ -146,12 +146,12 @@ export function readTlsReport(file: Uint8Array): TlsReport | null {
       id: report['report-id'],
       fromMs: report['date-range']['start-datetime'],
       toMs: report['date-range']['end-datetime'],
-      policies: report.policies.slice(0, POLICIES_MAX).map((item) => ({
-        type: item.policy['policy-type'],
-        domain: item.policy['policy-domain'].toLowerCase(),
-        succeeded: item.summary['total-successful-session-count'],
-        failed: item.summary['total-failure-session-count'],
-        faults: (item['failure-details'] ?? []).slice(0, FAULTS_MAX).map((fault) => ({
+      policies: report.policies.slice(0, POLICIES_MAX).map((entry) => ({
+        type: entry.policy['policy-type'],
+        domain: entry.policy['policy-domain'].toLowerCase(),
+        succeeded: entry.summary['total-successful-session-count'],
+        failed: entry.summary['total-failure-session-count'],
+        faults: (entry['failure-details'] ?? []).slice(0, FAULTS_MAX).map((fault) => ({
           type: fault['result-type'],
           host: fault['receiving-mx-hostname'],
           code: fault['failure-reason-code'],

@@ -74,7 +74,7 @@ function reportFileName(facts: ReportFacts): string {
   return `${submitterDomain(facts)}!${facts.domain}!${fromMs / 1000}!${toMs / 1000 - 1}!${facts.node}.json.gz`;
 }
 
-export function reportBody(facts: ReportFacts): string {
+export function buildReportBody(facts: ReportFacts): string {
   return JSON.stringify({
     'organization-name': facts.organisation,
     'date-range': { 'start-datetime': `${facts.day}T00:00:00Z`, 'end-datetime': `${facts.day}T23:59:59Z` },

@@ -20,7 +20,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { dayBounds, formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { buildReportMessage, type ReportFacts, reportBody, submitterDomain } from './report-mail.ts';
+import { buildReportBody, buildReportMessage, type ReportFacts, submitterDomain } from './report-mail.ts';
 
 const POLL_MS = 600_000;
 const JITTER_MS = 4 * HOUR_MS; // §4.1: avoids a peak at midnight.
@@ -97,7 +97,7 @@ async function sendReport(ports: TlsReportPorts, facts: ReportFacts): Promise<bo
   if (result.kind !== 'ok') return false;
   const uris = parseReportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;
-  const gzipped = await promisify(gzip)(reportBody(facts));
+  const gzipped = await promisify(gzip)(buildReportBody(facts));
   for (const uri of uris) if (await submit(ports, facts, uri, gzipped)) return true; // §3: one successful delivery is enough.
   return false;
 }

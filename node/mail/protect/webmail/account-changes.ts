@@ -5,7 +5,7 @@
  * One gateway runs this job, and so does every gateway that is offline.
  * A change is recorded as published after it is queued; a crash in between sends it again,
  * which is harmless.
- * In the stored account, `untold` is the change that awaits publication.
+ * In the stored account, `told` is the last published change, and `untold` the one that awaits publication.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -27,9 +27,9 @@ import { hasPassed, nodeMeta, type ProtectContext } from '#node/mail/protect/con
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
 import {
-  mailboxRecord,
   queueMailboxRecord,
   resolvePartnerLanguage,
+  toMailboxRecord,
 } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { metaForAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
@@ -75,20 +75,14 @@ export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   );
   const due = [...webmail.accounts()].flatMap((account) => {
     const action = superseded.has(account) ? 'supersede' : findDueAction(ports, account);
-    return action === null ? [] : [{ account, what: action }];
+    return action === null ? [] : [{ account, action }];
   });
   if (due.length === 0) return;
   const isOffline = (await ledger.offline.status()).active;
   if (!isOffline && !((await ledger.status()).writable && (await isLeader()))) return;
-  const runnable = isOffline ? due.filter(({ account, what }) => worksOffline(account, what)) : due;
-  await runAll(
-    runnable.map(
-      ({ account, what }) =>
-        () =>
-          handleDue(ports, account, what),
-    ),
-    isLogReadOnly,
-  );
+  const runnable = isOffline ? due.filter(({ account, action }) => worksOffline(account, action)) : due;
+  const tasks = runnable.map((task) => () => handleDue(ports, task.account, task.action));
+  await runAll(tasks, isLogReadOnly);
 }
 
 /** An owner's closure may have been recorded offline, where its version is not final. The server already enforces it. */
@@ -152,14 +146,14 @@ async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: b
   const { models, node } = ports;
   const language = resolvePartnerLanguage(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
-  const mail = await mailFor(ports, account, isReminder);
-  const sendOptions = { servers, node, nowMs: ports.nowMs(), ...(mail && { followedBy: mail }) };
+  const message = await buildFollowUpMessage(ports, account, isReminder);
+  const sendOptions = { servers, node, nowMs: ports.nowMs(), ...(message && { followedBy: message }) };
   // The envelope of the record ends up in the trace.
   const address = account.opened === 0 ? ERASED_ADDRESS : account.address;
-  await queueMailboxRecord(ports, { address }, mailboxRecord(account, language), sendOptions);
+  await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), sendOptions);
 }
 
-async function mailFor(
+async function buildFollowUpMessage(
   ports: ChangePorts,
   account: WebmailAccount,
   isReminder: boolean,
@@ -182,10 +176,10 @@ async function mailFor(
   const content = isInvitation
     ? await buildInvitation(ports, account, isReminder)
     : buildChangeNotice(ports, account, findSenderName(ports.models, sender, address));
-  const mail = buildNoticeMessage(ports, {
+  const message = buildNoticeMessage(ports, {
     id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}${account.suffix}`,
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
-    kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved', // legacy name
+    kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved',
     language: resolvePartnerLanguage(ports.models, account, account.sender),
     content,
     from: sender,
@@ -193,7 +187,7 @@ async function mailFor(
     signLike: 'webmail',
     bounces: isInvitation && isKnown, // To the sender of the waiting message.
   });
-  const { header, pieces } = await buildSystemMailCopy(mail, ports);
+  const { header, pieces } = await buildSystemMailCopy(message, ports);
   return { header, mail: Buffer.concat([...pieces]).toString('base64') };
 }
 
@@ -216,7 +210,7 @@ async function buildInvitation(
 }
 
 function buildChangeNotice({ models }: ChangePorts, account: WebmailAccount, sender: string): NoticeContent {
-  const { handedOver, password, told: published, secondRemoved } = account; // legacy name
+  const { handedOver, password, told: published, secondRemoved } = account;
   const language = resolvePartnerLanguage(models, account, account.sender);
   const url = getWebmailUrl(models, account.sender) ?? '';
   if (password <= published) return twoFactorRemovedNotice(language, { sender, url });

@@ -143,7 +143,7 @@ async function emailCode(
   const { models, node, nowMs } = ports;
   const expiresAtMs = atMs + CODE_MINUTES * MINUTE_MS;
   if (nowMs() >= expiresAtMs) return;
-  const [domain = ''] = [...models.users.domains()].map((item) => item.domain).sort();
+  const [domain = ''] = [...models.users.domains()].map((entry) => entry.domain).sort();
   // The sender is the only address here that the recipient knows. Every domain has a postmaster (RFC 5321 §4.5.1).
   const from = sender === '' ? `postmaster@${domain}` : sender;
   await sendNotice(ports, {

@@ -73,7 +73,7 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
 
   /** When the deferred items are next tried. One that waits for the event log does not delay the others. */
   const retryAtMs = new Map<string, number>();
-  /** Items that the server did not take back, and when to offer them again. */
+  /** Items that could not be returned to the server, and when to offer them again. */
   const returnAtMs = new Map<string, number>();
 
   async function importAll(signal: AbortSignal): Promise<void> {
@@ -133,7 +133,7 @@ function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAc
 async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = noteSchema.parse(file.header.told); // legacy name
+  const note = noteSchema.parse(file.header.told); // `told` holds the notification.
   await ports.handleNote(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 
@@ -172,16 +172,16 @@ async function importReply(
 
 const importFromVisitor = (ports: SubmissionPorts, id: string, path: string): Promise<void> =>
   withSealedFile(path, ports.keys, (file: OpenedFile<VisitorSubmissionHeader>) =>
-    importVisitorMessage(ports, id, file, (mail) => spoolMessage(ports, mail)),
+    importVisitorMessage(ports, id, file, (message) => spoolMessage(ports, message)),
   );
 
-async function spoolMessage(ports: SubmissionPorts, mail: BrowserMail): Promise<void> {
-  const { listener, author, peerAddress } = mail;
-  const spoolId = partnerSpoolId(ports.secondCopy, mail.id);
+async function spoolMessage(ports: SubmissionPorts, message: BrowserMail): Promise<void> {
+  const { listener, author, peerAddress } = message;
+  const spoolId = partnerSpoolId(ports.secondCopy, message.id);
   const header: SpoolHeader = {
     v: 1,
     spoolId,
-    envelope: partnerEnvelope(author, mail.recipients),
+    envelope: partnerEnvelope(author, message.recipients),
     session: {
       sessionId: spoolId,
       listener,
@@ -195,8 +195,12 @@ async function spoolMessage(ports: SubmissionPorts, mail: BrowserMail): Promise<
       localPort: 0,
       receivedAtMs: ports.nowMs(),
     },
-    sizeBytes: mail.octets.sizeBytes,
+    sizeBytes: message.octets.sizeBytes,
     messageIdMade: null,
   };
-  await spoolPartnerMail(ports, { ...mail, header, from: listener }, ports.secondCopy.spoolingHook(spoolId));
+  await spoolPartnerMail(
+    ports,
+    { ...message, header, from: listener },
+    ports.secondCopy.spoolingHook(spoolId),
+  );
 }

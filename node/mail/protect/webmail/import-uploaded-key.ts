@@ -88,10 +88,10 @@ async function notifyOwner(
 }
 
 const hasAddress = (addresses: readonly string[], address: string): boolean =>
-  addresses.some((item) => addressKey(item) === addressKey(address));
+  addresses.some((candidate) => addressKey(candidate) === addressKey(address));
 
 const hasOnlyAddress = (addresses: readonly string[], address: string): boolean =>
-  addresses.length > 0 && addresses.every((item) => addressKey(item) === addressKey(address));
+  addresses.length > 0 && addresses.every((candidate) => addressKey(candidate) === addressKey(address));
 
 async function importCertificates(
   { models, ledger }: Ports,

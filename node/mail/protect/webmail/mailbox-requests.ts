@@ -15,7 +15,7 @@ import { accountStream, hasPassword, type WebmailAccount } from '#domain/partner
 import { DEFAULT_SIGN_IN, type SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
-import { mailboxRecord, resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { resolvePartnerLanguage, toMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import {
   currentPasswordForm,
@@ -43,7 +43,7 @@ type MailboxPorts = HandOverPorts &
     readonly sms: Sms;
   };
 
-export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
+export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
   const { models } = ports;
   /** Offline, two concurrent messages to one address would otherwise open an account each. */
   const addressLock = new KeyedLock();
@@ -66,7 +66,7 @@ export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
       const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
       const { webmail, pdf } = models;
       const partnerLanguage = resolvePartnerLanguage(models, account, sender, request.language);
-      const link = await linkFacts(ports, account, signIn);
+      const link = await buildLinkFacts(ports, account, signIn);
       const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
       // A combined notification has one link, which offers the methods of only one message.
       const postponed = isPasswordOnly ? await postponeNotification(ports, account, spoolId) : null;
@@ -78,7 +78,7 @@ export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
         kind: 'ready',
         senderLanguage,
         partnerLanguage,
-        record: mailboxRecord(account, partnerLanguage),
+        record: toMailboxRecord(account, partnerLanguage),
         servers: webmail.servers().map(({ name }) => name),
         stream: accountStream(account),
         password,
@@ -105,7 +105,7 @@ const allowsCode = (signIn: readonly SignInMethod[]): boolean =>
   signIn.some((method) => method !== 'password');
 
 /** A message that allows a code always gets a short link, and so waits for an older webmail server to be upgraded. */
-async function linkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: readonly SignInMethod[]) {
+async function buildLinkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: readonly SignInMethod[]) {
   const { pdfKeys } = ports;
   const { opened, password: version, chosenAt } = account;
   const withoutLink = { opened, linkKey: null, numericPassword: 0 };

@@ -109,6 +109,7 @@ async function claimNotification(
   const { ledger, models, node, nowMs } = ports;
   const at = nowMs();
   const isExpiryWarning = note.note === 'ending';
+  // The stored kind of notification: `ending` is an expiry warning, `letters` announces new messages.
   const what = isExpiryWarning ? 'ending' : 'letters';
   const everyMs = isExpiryWarning
     ? EXPIRY_NOTICE_INTERVAL_MS

@@ -22,7 +22,7 @@ import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
-import { type ListedCopy, recallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
+import { createRecallOffer, type ListedCopy } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -180,7 +180,7 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
   const gateway = `MAILER-DAEMON@${reportDomain(to, hostname, models.users.findOrganisation(to))}`;
   const offer =
     copy && leavesAccess(kind) && models.webmail.policy.senderControl
-      ? await recallOffer(keys, {
+      ? await createRecallOffer(keys, {
           spoolId,
           copies: receipt.part === 'pdf' ? null : [copy], // Only the trace knows both copies.
           to,
@@ -195,7 +195,7 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
     timeZone,
     links: offer?.links ?? null,
   });
-  const mail = buildNoticeMessage(ports, {
+  const notice = buildNoticeMessage(ports, {
     id: `webmail ${id} ${kind} ${to}`,
     spoolId,
     kind: 'receipt',
@@ -208,5 +208,5 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
   // A reply then names the message. Part of the usual id keeps the notices about one message distinct.
   const withReference = (messageId: string): string =>
     offer ? `<${offer.reference}.${messageId.slice(1, 9)}@${hostname}>` : messageId;
-  await ports.write({ ...mail, pieces: (messageId) => mail.pieces(withReference(messageId)) });
+  await ports.write({ ...notice, pieces: (messageId) => notice.pieces(withReference(messageId)) });
 }

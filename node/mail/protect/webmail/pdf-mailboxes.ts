@@ -18,11 +18,11 @@ const openProofLink = async ({ keys, nowMs }: Ports, proof: string): Promise<Pdf
 
 export function pdfMailboxHandlers(ports: Ports & ForgottenPasswordPorts): RequestHandler[] {
   const { pdf } = ports.models;
-  const askSender = createForgottenPasswordNotifier(ports);
+  const notifySender = createForgottenPasswordNotifier(ports);
   return [
     defineHandler(ASK_PDF_SENDER, async ({ proof }) => {
       const link = await openProofLink(ports, proof);
-      return link !== null && askSender(link);
+      return link !== null && notifySender(link);
     }),
     defineHandler(MAY_REPLY_TO_PDF, async ({ proof }) => {
       const link = await openProofLink(ports, proof);

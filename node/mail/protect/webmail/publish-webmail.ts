@@ -71,7 +71,7 @@ export function webmailServersJob({
     const currentKeys = `${Buffer.concat([spoolKey, queuePublicKey]).toString('base64')}${hosts}${isStandby}`;
     if (position === models.position && published?.startsWith(currentKeys)) return;
     const settings = {
-      ...sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
+      ...buildSharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
       timeZone: resolveTimeZone(localSettings),
     };
     const routes = await Promise.all(servers.map((server) => toWebmailRoute(server, keys)));
@@ -97,7 +97,7 @@ export function webmailServersJob({
   return { name: 'publish webmail servers', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
-function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {
+function buildSharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {
   const { webmail, users, pdf } = models;
   const { policy } = webmail;
   const domains = [...users.domains()].map(({ domain }) => domain).sort();
@@ -122,7 +122,7 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
     filesMax: policy.filesMax,
     attachmentsBytesMax: policy.attachmentsMbMax * 1024 * 1024,
     domains,
-    ...contactSettings(models, domains),
+    ...buildContactSettings(models, domains),
     limits: sendingLimitsSchema.strip().parse(models.contact.settings),
   };
 }
@@ -137,11 +137,14 @@ function usesEmailedCodes(models: ReadModels, domains: readonly string[]): boole
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   return (
     actions.some((action) => getSignInMethods(action)?.includes('email')) ||
-    'contact' in contactSettings(models, domains)
+    'contact' in buildContactSettings(models, domains)
   );
 }
 
-function contactSettings(models: ReadModels, domains: readonly string[]): Pick<SharedSettings, 'contact'> {
+function buildContactSettings(
+  models: ReadModels,
+  domains: readonly string[],
+): Pick<SharedSettings, 'contact'> {
   const pages = domains.flatMap((domain) => {
     const labels = models.contact.listMailboxes(domain).map(({ label }) => label);
     const host = labels.length > 0 && URL.parse(getWebmailUrl(models, domain) ?? '')?.hostname;

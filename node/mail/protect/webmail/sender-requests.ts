@@ -125,7 +125,8 @@ export async function applySenderRequest(
     if (unconfirmed.size > 0)
       await sendReceipt(ports, { ...receipt, id: request.id, kind: 'pending', recipient });
     // A waiting message may have been released just before the request was recorded.
-    const { recipients = [] } = (stopped.length > 0 && (await ports.sentMessages.byId(spoolId))) || {};
+    const current = stopped.length > 0 ? await ports.sentMessages.byId(spoolId) : null;
+    const recipients = current?.recipients ?? [];
     const released = recipients.filter(
       ({ address, status }) => status === 'sent' && stopped.includes(address),
     );
@@ -139,7 +140,9 @@ export async function applySenderRequest(
 }
 
 /** Handles a request by email. If it cannot be recorded, this rejects, which leaves the email in the spool. */
-export function recallHandler(ports: RequestPorts): (request: RecallRequest) => Promise<RecallResponse> {
+export function createRecallHandler(
+  ports: RequestPorts,
+): (request: RecallRequest) => Promise<RecallResponse> {
   /** The requests that are being retried, and whose senders have been notified. */
   const deferred = new Set<string>();
   return async ({ spoolId: id, sender, change, message: reference }) => {

@@ -16,7 +16,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { issueCode, verifyCode } from '../codes/one-time-codes.ts';
 import {
-  type Ports as CodePorts,
+  type CodeHandlerPorts,
   codeTraceFields,
   emailCode,
   MIN_RESPONSE_MS,
@@ -26,8 +26,8 @@ import {
 } from './serve-codes.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
-interface Ports extends CodePorts {
-  readonly ledger: CodePorts['ledger'] & Pick<LedgerPort, 'status' | 'offline'>;
+interface Ports extends CodeHandlerPorts {
+  readonly ledger: CodeHandlerPorts['ledger'] & Pick<LedgerPort, 'status' | 'offline'>;
   readonly log: Log;
 }
 

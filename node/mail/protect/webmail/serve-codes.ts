@@ -41,7 +41,7 @@ import { defineHandler, type RequestHandler } from './serve-requests.ts';
 /** The minimum time for a response that must not reveal whether an account exists. */
 export const MIN_RESPONSE_MS = 500;
 
-export interface Ports extends CodePorts, Pick<ProtectContext, 'models' | 'hostname'> {
+export interface CodeHandlerPorts extends CodePorts, Pick<ProtectContext, 'models' | 'hostname'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailPassword' | 'webmailPrivateKey'>;
   readonly sms: Sms;
   readonly write: WriteSystemMail;
@@ -57,7 +57,7 @@ export async function findGrantAccount(
   return account?.status === 'open' && account.opened === grant.opened ? account : null;
 }
 
-export const codeHandlers = (ports: Ports): RequestHandler[] => [
+export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   defineHandler(SEND_CODE, async ({ grant, method, language, item = '' }) => {
     const channel = await resolveCodeChannel(ports, grant, method);
     if (!channel) return { kind: 'failed', ...unknownAccountFlag(ports, grant.mailbox) } as const;
@@ -90,11 +90,11 @@ export const codeHandlers = (ports: Ports): RequestHandler[] => [
 
 /** Flags an unknown account. Only then may the caller try a gateway without a majority, which would
  * still accept a password that has been reset. */
-export const unknownAccountFlag = ({ models }: Ports, mailbox: string): object =>
+export const unknownAccountFlag = ({ models }: CodeHandlerPorts, mailbox: string): object =>
   mailbox === '' || models.webmail.findAccountByName(mailbox) ? {} : UNKNOWN_ACCOUNT;
 
 /** Where a code goes. A code for a number that has since been replaced is no longer valid. */
-export async function resolveCodeChannel(ports: Ports, grant: Grant, method: CodeMethod) {
+export async function resolveCodeChannel(ports: CodeHandlerPorts, grant: Grant, method: CodeMethod) {
   const account = grant.signIn.includes(method) ? await findGrantAccount(ports, grant) : null;
   if (!account) return null;
   const to =
@@ -104,7 +104,7 @@ export async function resolveCodeChannel(ports: Ports, grant: Grant, method: Cod
     : { account, to, subject: `webmail ${method} ${account.name} ${account.opened} ${to}` };
 }
 
-async function checkPassword(ports: Ports, mailbox: string, submitted: string): Promise<Verdict> {
+async function checkPassword(ports: CodeHandlerPorts, mailbox: string, submitted: string): Promise<Verdict> {
   const account = ports.models.webmail.findAccountByName(mailbox);
   if (!account || !hasShortPassword(account)) return { kind: 'wrong' };
   const version = account.password;
@@ -119,7 +119,7 @@ async function checkPassword(ports: Ports, mailbox: string, submitted: string): 
 }
 
 export async function releaseMailboxKey(
-  { pdfKeys }: Ports,
+  { pdfKeys }: CodeHandlerPorts,
   account: WebmailAccount,
   method: SignInMethod,
 ): Promise<Verdict> {
@@ -154,7 +154,7 @@ export const codeTraceFields = (
 });
 
 export const emailCode = (
-  ports: Ports,
+  ports: CodeHandlerPorts,
   { to, sender, code, language, traced }: OutgoingCode,
 ): Promise<void> =>
   sendNotice(ports, {
@@ -171,7 +171,7 @@ export const emailCode = (
   });
 
 async function sendCodeBySms(
-  { models, sms }: Ports,
+  { models, sms }: CodeHandlerPorts,
   { to, sender, code, language, traced }: OutgoingCode,
 ): Promise<boolean> {
   const { organisation } = getDomainBranding(models, domainOf(sender).toLowerCase(), language);

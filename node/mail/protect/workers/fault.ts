@@ -12,7 +12,7 @@ import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 const NO_TIME_STAMP = 'no-time-stamp-yet';
 
 /** A directory lookup that a rule depends on is unanswered (node/mail/protect/pipeline/plan/pending-lookups.ts). */
-const PERSON_UNKNOWN = 'person-unknown-yet';
+const DIRECTORY_LOOKUP_PENDING = 'person-unknown-yet';
 
 /** The sender's certificate is pending at an external CA (node/mail/protect/requests/await-certificate.ts). */
 export const CERTIFICATE_PENDING = 'certificate-pending';
@@ -34,7 +34,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'queue-full',
   'queue-broken',
   NO_TIME_STAMP,
-  PERSON_UNKNOWN,
+  DIRECTORY_LOOKUP_PENDING,
   LOOKUP_PENDING,
   CERTIFICATE_PENDING,
   'ENOSPC',
@@ -52,7 +52,7 @@ const UNCERTAIN_CODES = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
 /** The error message needs no name prefix. */
 const SELF_EXPLANATORY_CODES: ReadonlySet<string> = new Set([
   NO_TIME_STAMP,
-  PERSON_UNKNOWN,
+  DIRECTORY_LOOKUP_PENDING,
   LOOKUP_PENDING,
   CERTIFICATE_PENDING,
   'unavailable',

@@ -23,7 +23,7 @@ const reportPath = ({ trace }: Pick<Layout, 'trace'>): string => join(trace, 're
 
 export type ReportUnverified = (server: string, problem: string, peer: string) => void;
 
-export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): ReportUnverified {
+export function createUnverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): ReportUnverified {
   const reportedMs = new Map<string, number>();
   return (server, problem, peer) => {
     const nowMs = performance.now();

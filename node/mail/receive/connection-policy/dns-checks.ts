@@ -41,10 +41,10 @@ export function createDnsChecker(server?: string): DnsChecker {
     const host = isIP(configured.host) === 6 ? `[${configured.host}]` : configured.host;
     resolver.setServers([`${host}:${configured.port ?? 53}`]);
   }
-  const results = createLookupCache<CheckResult>(0);
-  const peerNames = createLookupCache<PeerName>(FAILURE_TTL_MS);
+  const cachedCheck = createLookupCache<CheckResult>(0);
+  const cachedPeerName = createLookupCache<PeerName>(FAILURE_TTL_MS);
 
-  async function confirmedNames(address: string): Promise<PeerName> {
+  async function lookUpConfirmedNames(address: string): Promise<PeerName> {
     if (isIP(address) === 0) return 'unsure';
     const names = await settleLookup(resolver.resolvePtr(reverseName(address)));
     if (!Array.isArray(names)) return names;
@@ -52,11 +52,8 @@ export function createDnsChecker(server?: string): DnsChecker {
       const resolved = await settleLookup(
         isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name),
       );
-      return Array.isArray(resolved)
-        ? resolved.some((item) => isSameAddress(item, address))
-          ? 'yes'
-          : 'no'
-        : resolved;
+      if (!Array.isArray(resolved)) return resolved;
+      return resolved.some((candidate) => isSameAddress(candidate, address)) ? 'yes' : 'no';
     });
     const confirmed = await Promise.all(addresses);
     const result = combineResults(confirmed);
@@ -76,7 +73,7 @@ export function createDnsChecker(server?: string): DnsChecker {
 
   async function runCheck(check: DnsCheck, subject: string): Promise<CheckResult> {
     if (check === 'peerName') {
-      const name = await confirmedNames(subject);
+      const name = await lookUpConfirmedNames(subject);
       return typeof name === 'string' ? name : 'yes';
     }
     if (subject.startsWith('[')) return 'yes'; // An address literal needs no DNS.
@@ -89,11 +86,13 @@ export function createDnsChecker(server?: string): DnsChecker {
 
   return {
     check: (check, subject) =>
-      results(`${check} ${subject.toLowerCase()}`, () => orUnsure(runCheck(check, subject), TIMEOUT_MS)),
+      cachedCheck(`${check} ${subject.toLowerCase()}`, () => orUnsure(runCheck(check, subject), TIMEOUT_MS)),
     async resolvePeerName(address) {
       // The system's resolvers are elsewhere, and know nothing about this machine's loopback address.
       if (configured === null && (address === '127.0.0.1' || address === '::1')) return null;
-      const name = await peerNames(address, () => orUnsure(confirmedNames(address), NAME_TIMEOUT_MS));
+      const name = await cachedPeerName(address, () =>
+        orUnsure(lookUpConfirmedNames(address), NAME_TIMEOUT_MS),
+      );
       return typeof name === 'string' ? null : (name.names.find(isHostName) ?? null);
     },
   };
@@ -125,7 +124,8 @@ async function settleLookup<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'uns
 
 async function hasRecords(records: Promise<unknown[]>): Promise<CheckResult> {
   const resolved = await settleLookup(records);
-  return Array.isArray(resolved) ? (resolved.length > 0 ? 'yes' : 'no') : resolved;
+  if (!Array.isArray(resolved)) return resolved;
+  return resolved.length > 0 ? 'yes' : 'no';
 }
 
 function combineResults(results: readonly CheckResult[]): CheckResult {

@@ -39,6 +39,7 @@ const deviceActivitySchema = z.object({
       atMs: z.number(),
       peer: z.string(),
       device: z.string().nullable(),
+      /** The reason for the rejection. */
       why: rejectionReasonSchema,
       detail: z.string(),
       count: z.number(),
@@ -56,7 +57,8 @@ export interface DeviceActivityLog {
   /** The address of its last accepted submission; null if there was none. */
   lastPeer(device: string): string | null;
   recordSubmission(device: string, peer: string, by: string): void;
-  refused(refused: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
+  /** Records a rejection. `why` is its reason. */
+  refused(rejection: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
   close(): void;
 }
 
@@ -93,8 +95,9 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
       scheduleWrite();
     },
     close() {
-      if (timer) clearTimeout(timer);
-      if (timer) write();
+      if (!timer) return;
+      clearTimeout(timer);
+      write();
     },
   };
 }

@@ -99,10 +99,10 @@ export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
 
 /** A pinned fingerprint needs no CA, but the validity period still applies. */
 const matchesCertificate = ({ certificates }: RegisteredDevice, presented: ClientCertificate): boolean =>
-  certificates.some((item) =>
-    item.by === 'fingerprint'
-      ? presented.isInTime && (item.sha256 === presented.sha256 || item.sha256 === presented.keySha256)
-      : item.authority === presented.authority && presented.names.includes(item.name),
+  certificates.some((allowed) =>
+    allowed.by === 'fingerprint'
+      ? presented.isInTime && (allowed.sha256 === presented.sha256 || allowed.sha256 === presented.keySha256)
+      : allowed.authority === presented.authority && presented.names.includes(allowed.name),
   );
 
 function parseSnapshot(text: string): Snapshot {

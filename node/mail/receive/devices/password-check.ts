@@ -72,7 +72,7 @@ export function createPasswordCheck(
 
   function recordSuccess(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
     lockout.succeeded(...lockoutKeys(device.name, peer));
-    for (const item of [password, '']) successes.set(cacheKey(device, peer, item), true);
+    for (const cachedPassword of [password, '']) successes.set(cacheKey(device, peer, cachedPassword), true);
     return device;
   }
 

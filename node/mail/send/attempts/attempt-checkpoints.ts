@@ -15,7 +15,10 @@ interface Checkpoint {
   next: Promise<void> | null;
 }
 
-export function attemptCheckpoints(journal: Pick<StateJournal, 'put'>, now: () => number): CheckpointAttempt {
+export function createAttemptCheckpointer(
+  journal: Pick<StateJournal, 'put'>,
+  now: () => number,
+): CheckpointAttempt {
   const checkpoints = new WeakMap<Attempt, Checkpoint>();
 
   function write(attempt: Attempt): Promise<void> {

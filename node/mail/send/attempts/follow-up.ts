@@ -10,7 +10,7 @@ import type { Attempt } from './attempt.ts';
 
 export interface FollowUpPorts {
   /** Durable once it resolves. Rejects with `QueueWriteError`. */
-  readonly enqueueFollowUps: (mails: readonly FollowUpMessage[]) => Promise<void>;
+  readonly enqueueFollowUps: (messages: readonly FollowUpMessage[]) => Promise<void>;
   /** Reports progress to the gateway that holds the replica. */
   readonly progress: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;

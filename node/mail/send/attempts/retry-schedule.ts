@@ -30,7 +30,7 @@ export interface NextStep {
 }
 
 /** The next step after a temporary failure. The destination is suspended until `notBeforeMs`. */
-export function afterDeferral(
+export function planAfterDeferral(
   message: MessageAge,
   nowMs: number,
   notBeforeMs: number,
@@ -58,7 +58,7 @@ export interface MessageStep {
  * The next step for the deferred recipients of an attempt, each under the retry policy of its route. Up to `slackMs` of
  * the message's age may be due to a wrong clock, and does not count.
  */
-export function nextStep(
+export function planNextStep(
   attempt: Attempt,
   waiting: readonly number[],
   nowMs: number,
@@ -80,7 +80,7 @@ export function nextStep(
       attempts,
       delayNotified,
     };
-    const step = afterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs });
+    const step = planAfterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs });
     return { index, expiresAtMs, ...step };
   });
   const unexpired = steps.filter(({ giveUp }) => !giveUp);

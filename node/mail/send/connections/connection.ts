@@ -110,7 +110,7 @@ export async function openConnection(
       limits,
       ...(spec.tenant
         ? { tlsOptions: { ...spec.tenant.tlsOptions(keyExchange), rejectUnauthorized: true } }
-        : certificateRules(dialled.requirement, level, settings, keyExchange)),
+        : buildCertificateRules(dialled.requirement, level, settings, keyExchange)),
     });
     if (spec.requiresTls && session.offered('REQUIRETLS') === null)
       throw new SessionError('tls', 'REQUIRETLS is not offered');
@@ -149,7 +149,7 @@ function describeCertificate({ socket }: SmtpSession, requirement: TlsRequiremen
 
 type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'verifyPeer'> & { hostname?: string };
 
-function certificateRules(
+function buildCertificateRules(
   requirement: TlsRequirement,
   level: TlsLevel,
   settings: ConnectionSettings,

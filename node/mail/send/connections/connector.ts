@@ -34,7 +34,7 @@ const REQUIRED_BY = {
 
 const FAILED_SERVERS_MAX = 10; // Per search: servers that accept TCP but fail at SMTP.
 const HANDSHAKE_TTL_MS = 600_000;
-const CLASSIC_TTL_MS = DAY_MS; // Finding out again can take a whole timeout.
+const CLASSIC_TTL_MS = DAY_MS; // Retrying the hybrid key exchange can cost a whole timeout.
 
 export type RecordTlsSession = (
   spec: DestinationSpec,

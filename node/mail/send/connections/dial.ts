@@ -236,7 +236,7 @@ export function createInternetDialler(
     ? createStsPolicies({ txt, get, path, now, log, onFault: statistics.recordPolicyFailure })
     : null;
   const run = (): unknown => policies?.renew();
-  // Whichever gateway holds them would send the message to itself or back to this one.
+  // The cluster's virtual addresses count as our own: delivering to one would cause a loop.
   const virtualAddresses = settings.service.addresses
     .map(stripCidrPrefix)
     .map(

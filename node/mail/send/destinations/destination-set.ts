@@ -33,7 +33,7 @@ export function createDestinationSet(
   /** When connections are scarce, destinations that already have several get no more. */
   function mayOpen(open: number): boolean {
     let total = 0;
-    for (const item of destinations.values()) total += item.open;
+    for (const destination of destinations.values()) total += destination.open;
     if (total < CONNECTIONS_MAX / 2) return true;
     return total < CONNECTIONS_MAX && open < CONNECTIONS_FAIR;
   }
@@ -42,24 +42,24 @@ export function createDestinationSet(
     getOrCreate(spec) {
       const existing = destinations.get(spec.key);
       if (existing) return existing;
-      const result = createDestination(spec, {
+      const created = createDestination(spec, {
         ...shared,
         ...hooks,
         retryDelayMs: (failures) => Math.min(retryDelayMs(failures, retry), SUSPEND_MS_MAX),
         mayOpen,
       });
-      destinations.set(spec.key, result);
-      return result;
+      destinations.set(spec.key, created);
+      return created;
     },
     find: (key) => destinations.get(key) ?? null,
     pump() {
-      for (const [key, item] of destinations) {
-        item.pump();
-        if (item.isDisposable) destinations.delete(key);
+      for (const [key, destination] of destinations) {
+        destination.pump();
+        if (destination.isDisposable) destinations.delete(key);
       }
     },
     async stop(timeoutMs) {
-      await Promise.all([...destinations.values()].map((item) => item.stop(timeoutMs)));
+      await Promise.all([...destinations.values()].map((destination) => destination.stop(timeoutMs)));
     },
   };
 }

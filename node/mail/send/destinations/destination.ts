@@ -327,8 +327,8 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       else if (failingOver.delete(job)) job.onWithdrawn();
     },
     get isFull() {
-      const limit = failures > 0 ? PROBES_MAX : limits.isRateLimited ? WAITING_SLOW_MAX : WAITING_MAX;
-      return waiting.length >= limit;
+      if (failures > 0) return waiting.length >= PROBES_MAX;
+      return waiting.length >= (limits.isRateLimited ? WAITING_SLOW_MAX : WAITING_MAX);
     },
     get suspendedUntilMs() {
       return suspended !== null && now() < suspended.untilMs ? suspended.untilMs : 0;

@@ -7,7 +7,7 @@
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type DestinationSpec, type HopLimits, textPattern } from '#node/mail/routing/mailer-table.ts';
+import { compileTextPattern, type DestinationSpec, type HopLimits } from '#node/mail/routing/mailer-table.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ResolveRecords } from '../connections/mx-records.ts';
@@ -128,7 +128,7 @@ export function createProviderLookup(
   now: () => number,
 ): ProviderLookup {
   const providers = rows.map((row) => ({
-    matchers: row.mx.map(textPattern),
+    matchers: row.mx.map(compileTextPattern),
     provider: Object.assign(createThrottle(row, connectionsMax, now), { open: 0 }),
   }));
 

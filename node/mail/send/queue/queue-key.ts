@@ -34,7 +34,10 @@ export function openQueueKey(layout: Layout): OpenBox {
 }
 
 /** Returns a function that reads the header of a sealed file each time the file has changed. It resolves to null if the file is missing. */
-export function sealedFileReader<T>(path: string, openBox: OpenBox): () => Promise<T | null | 'unchanged'> {
+export function createSealedFileReader<T>(
+  path: string,
+  openBox: OpenBox,
+): () => Promise<T | null | 'unchanged'> {
   let version = '';
   return async () => {
     const stat = statSync(path, { throwIfNoEntry: false });

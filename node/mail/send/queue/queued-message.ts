@@ -34,7 +34,7 @@ export interface QueuedMessage {
   content(form?: ContentForm): Buffer | Readable;
   /** The exact size of `content` in that form. With BDAT, any excess would be read as commands. */
   contentSize(form: ContentForm): number;
-  /** Content obtained earlier is unusable afterwards. With `frees`, no write of it may be pending. */
+  /** Content obtained earlier is unusable afterwards. With `freeChunks`, no write of it may be pending. */
   close: OpenedFile<QueueHeader>['close'];
 }
 

@@ -57,7 +57,7 @@ export function createDaneChecks(): DaneChecks {
   function learnAnchors(records: readonly Tlsa[], issuers: readonly X509Certificate[]): boolean {
     let learned = false;
     for (const record of records) {
-      const found = findAnchor(record) === null && issuers.find((item) => matchesTlsa(record, item));
+      const found = findAnchor(record) === null && issuers.find((issuer) => matchesTlsa(record, issuer));
       if (!found) continue;
       anchors.set(formatTlsa(record), found);
       learned = true;

@@ -99,7 +99,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     const { type, domain: policyDomain, lines, hosts } = describePolicy(domain, requirement);
     const text = lines.join();
     const existing = policies.find(
-      (item) => item.type === type && item.domain === policyDomain && item.lines.join() === text,
+      (policy) => policy.type === type && policy.domain === policyDomain && policy.lines.join() === text,
     );
     if (existing) return existing;
     if (policies.length >= POLICIES_MAX) return null;
@@ -110,8 +110,8 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
 
   function recordFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
     const { type, code, host, address, from = '' } = fault;
-    const isSame = (item: TlsFaultRow): boolean =>
-      item.type === type && item.code === code && item.host === host && item.address === address;
+    const isSame = (row: TlsFaultRow): boolean =>
+      row.type === type && row.code === code && row.host === host && row.address === address;
     const existing = policy.faults.find(isSame);
     if (existing) existing.sessions += 1;
     else if (policy.faults.length < FAULTS_MAX)

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
-import { basicSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
+import { pickBasicSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { createServerClient, type DialServer, type ServerClient, ServerError } from './server-client.ts';
@@ -61,7 +61,9 @@ export function followServer(
     }
     if (!isJsonEqual(serverState?.settings, next.settings)) {
       const acceptsAllSettings = features?.includes('open-settings');
-      await client.putSettings({ body: acceptsAllSettings ? next.settings : basicSettings(next.settings) });
+      await client.putSettings({
+        body: acceptsAllSettings ? next.settings : pickBasicSettings(next.settings),
+      });
     }
     if (next.hosts && features?.includes('host-certificates') && !isJsonEqual(serverState?.hosts, next.hosts))
       await client.putHosts({ body: next.hosts });

@@ -22,7 +22,7 @@ import {
   type WebmailState,
 } from '#node/storage/queue/webmail-state.ts';
 import { type FollowedServer, followServer } from './follow-server.ts';
-import { requestFiles } from './relay-requests.ts';
+import { createRequestRelay } from './relay-requests.ts';
 import { createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
 import { openSubmissionsFolder, parseFinishedName } from './submissions-folder.ts';
@@ -55,7 +55,7 @@ interface Server {
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
   const { layout, gateway, dial, now, onReachable, log } = ports;
   const submissions = await openSubmissionsFolder(layout.webmailSubmissions);
-  const requests = requestFiles(layout.webmailSubmissions, log);
+  const requests = createRequestRelay(layout.webmailSubmissions, log);
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;

@@ -15,12 +15,12 @@ const RESPONSE_FILE = /^([0-9a-f]{32})\.response$/;
 const LIFETIME_MS = 20_000; // The visitor has been shown an error by then.
 const PENDING_MAX = 400;
 
-export interface RequestFiles {
+export interface RequestRelay {
   onPoll(client: ServerClient, response: PollResponse): void;
   onFile(file: string): void;
 }
 
-export function requestFiles(folder: string, log: Log): RequestFiles {
+export function createRequestRelay(folder: string, log: Log): RequestRelay {
   const clients = new Map<string, ServerClient>();
   const remove = (file: string): void => rmSync(join(folder, file), { force: true });
   for (const file of readdirSync(folder)) if (/\.(?:request|response)$/.test(file)) remove(file);

@@ -86,7 +86,10 @@ export type TlsOptionsProvider = (level: TlsLevel, keyExchange?: KeyExchange) =>
 export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
 
 /** Like `publicTlsOptions`, with a context for each key exchange. */
-export function smtpTlsOptions(extraCas: readonly string[], context: SecureContextOptions): SmtpTlsOptions {
+export function createSmtpTlsOptions(
+  extraCas: readonly string[],
+  context: SecureContextOptions,
+): SmtpTlsOptions {
   const options = {
     hybrid: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.hybrid }),
     classic: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.classic }),
@@ -100,8 +103,8 @@ export function smtpTlsOptions(extraCas: readonly string[], context: SecureConte
  */
 export function createTlsOptionsProvider(caFile: string | null): TlsOptionsProvider {
   const extraCas = caFile === null ? [] : [readPemFile(caFile)];
-  const legacy = smtpTlsOptions(extraCas, LEGACY_TLS);
-  const modern = smtpTlsOptions(extraCas, MODERN_TLS);
+  const legacy = createSmtpTlsOptions(extraCas, LEGACY_TLS);
+  const modern = createSmtpTlsOptions(extraCas, MODERN_TLS);
 
   return (level, keyExchange = 'hybrid') => {
     if (level === 'none') return {};

@@ -36,7 +36,7 @@ const BATCH_SIZE = 500; // A few milliseconds.
  * `getIdentity` identifies items that were already indexed; a changed item has a new identity. The result takes the event
  * log's position, and scans the collection at most once per position.
  */
-function incrementalIndex<T>(
+function createIncrementalIndex<T>(
   listItems: () => Iterable<T>,
   getIdentity: (item: T) => unknown,
   getIds: (item: T) => readonly string[],
@@ -72,18 +72,18 @@ function incrementalIndex<T>(
 }
 
 export function createPublicKeysBackend(models: ReadModels, nowMs: () => number): PublicKeysPort {
-  const findByWebKeyName = incrementalIndex(
+  const findByWebKeyName = createIncrementalIndex(
     () => models.users.people(),
     ({ address }) => address,
     ({ address }) => [webKeyName(address)],
   );
-  const findByKeyId = incrementalIndex(
+  const findByKeyId = createIncrementalIndex(
     () => models.ownKeys.all(),
     ({ facts }) => facts,
     ({ facts }) => (facts.technology === 'openpgp' ? keyFingerprints(facts).map(fingerprintToKeyId) : []),
   );
 
-  const byAddress = (address: string): PublishedUser | null => {
+  const findByAddress = (address: string): PublishedUser | null => {
     const user = findPublishedUser(models, address);
     if (user === null) return null;
     const certificates = currentCertificates(models, user.address, nowMs());
@@ -97,11 +97,11 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
   return {
     async ofAddress({ address }) {
       const parsed = parseMailbox(address);
-      return parsed.ok ? byAddress(parsed.address.text) : null;
+      return parsed.ok ? findByAddress(parsed.address.text) : null;
     },
     async ofWebKeyName({ domain, name }) {
       const found = await findByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
-      return found.map(({ address }) => byAddress(address)).find((user) => user !== null) ?? null;
+      return found.map(({ address }) => findByAddress(address)).find((user) => user !== null) ?? null;
     },
     async ofKey({ id }) {
       const isFingerprint = id.length > 16;

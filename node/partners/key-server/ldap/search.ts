@@ -27,7 +27,7 @@ export interface SearchResult {
 export type Search = (request: SearchRequest, client: string) => Promise<SearchResult>;
 
 /** `tls`: StartTLS is available. */
-export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Search {
+export function createDirectorySearch({ keys, lookUp }: KeySource, tls: boolean): Search {
   const find = async (client: string, query: Query, parent: string): Promise<LookupResult<Entry>> =>
     lookUp(client, async () => {
       if ('id' in query) {

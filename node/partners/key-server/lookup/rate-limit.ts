@@ -57,7 +57,7 @@ interface Clock {
 const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => sleep(ms) };
 
 /** `onFault` is called if the back end does not respond. */
-export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
+export function createRateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
   const clients = boundedCache<{ queries: TokenBucket; guesses: TokenBucket }>(CLIENTS_MAX);
   const globalBucket = new TokenBucket();
 

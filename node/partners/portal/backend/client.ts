@@ -31,7 +31,7 @@ const FALLBACKS: { readonly [Name in keyof PortalBackend]: Result<PortalBackend[
   submit: UNAVAILABLE,
 };
 
-export function backendClient(socketPath: string): PortalBackend & { close(): void } {
+export function createBackendClient(socketPath: string): PortalBackend & { close(): void } {
   const ipc = createIpcClient<PortalBackend>(socketPath);
 
   const call: Call<PortalBackend> = async (method, request) => {

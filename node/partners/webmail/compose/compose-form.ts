@@ -51,7 +51,7 @@ export function readDraft(bytes: Uint8Array): ComposeForm {
 }
 
 /** The form's initial values for a reply or forward. */
-export function initialForm(
+export function createInitialForm(
   kind: Exclude<ComposeKind, 'new'>,
   about: string,
   header: MessageHeader,
@@ -67,7 +67,7 @@ export function initialForm(
 }
 
 /** The header of the author's copy in the sent folder. For a draft, `writer` is empty. */
-export function sentHeader(
+export function buildSentHeader(
   { to, cc, subject }: ComposeForm,
   writer: string,
   sizeBytes: number,

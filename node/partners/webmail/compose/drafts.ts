@@ -8,7 +8,7 @@ import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { ComposeParent } from './compose-calls.ts';
-import { type ComposeForm, readDraft, sentHeader, serialiseDraft } from './compose-form.ts';
+import { buildSentHeader, type ComposeForm, readDraft, serialiseDraft } from './compose-form.ts';
 import type { SealedUploads } from './sealed-uploads.ts';
 
 export interface DraftRef {
@@ -19,9 +19,8 @@ export interface DraftRef {
 
 export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 
-/** `ref` identifies a draft and its version. */
 export interface Drafts {
-  /** Newest first. */
+  /** Newest first. `place` identifies the draft and its version. */
   list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
   /** Returns null if the draft was sent or removed. */
   read(name: string): Promise<{ readonly ref: DraftRef; readonly form: ComposeForm } | null>;
@@ -61,7 +60,7 @@ export function createDrafts(
     const upload = newUploadId();
     const content = serialiseDraft(form);
     const { signIn, publicKey } = await getSealing(form.about);
-    await (await files()).draft(upload, sentHeader(form, '', content.length, 0), content, publicKey);
+    await (await files()).draft(upload, buildSentHeader(form, '', content.length, 0), content, publicKey);
     const saved = await parent.keepDraft({ name, base: version, upload, signIn });
     return saved === null ? null : { name, version: saved };
   }

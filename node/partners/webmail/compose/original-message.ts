@@ -13,7 +13,7 @@ import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { extensionForType } from '#node/formats/pdf/attach.ts';
 import type { ForwardedFile } from '#node/partners/page-kit/message-upload.ts';
 import {
-  messageFiles,
+  listMessageFiles,
   type ParsedMessage,
   parseMessage,
   replyToAddresses,
@@ -34,7 +34,7 @@ interface QuotedMessage {
 /** Longer quotes are truncated. The recipient of a reply has the original. */
 const QUOTE_CHARS_MAX = 100_000;
 
-export function quotedText(language: Language, isForward: boolean, message: QuotedMessage): string {
+export function formatQuote(language: Language, isForward: boolean, message: QuotedMessage): string {
   const t = webmailTexts(language);
   const { from, date } = message;
   const isTruncated = message.text.length > QUOTE_CHARS_MAX;
@@ -74,14 +74,14 @@ export async function loadOriginal(
     const parsed = parseMessage(message.octets);
     const isForward = kind === 'forward';
     const date = formatZonedTime(header.atMs, language, timeZone);
-    const texts = parsed?.content.texts.map((part) => readableText(parsed.octets, part)) ?? [];
+    const texts = parsed?.content.texts.map((part) => extractReadableText(parsed.octets, part)) ?? [];
     const text = texts.map((part) => (part.isTruncated ? `${part.text}\n[…]` : part.text)).join('\n\n');
     const references = parsed ? fieldsNamed(parsed.entity.header, 'references') : [];
     return {
       header,
       replyTo: parsed ? replyToAddresses(parsed) : [],
       references: references.map(({ value }) => sanitizeLine(value)).join(' '),
-      quoted: quotedText(language, isForward, { ...header, date, text }),
+      quoted: formatQuote(language, isForward, { ...header, date, text }),
       forwarded: isForward
         ? collectForwardedFiles(parsed, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
         : [],
@@ -94,7 +94,7 @@ export async function loadOriginal(
 }
 
 /** The text that the page shows, without markup. */
-function readableText(octets: Octets, part: MimeEntity): HtmlText {
+function extractReadableText(octets: Octets, part: MimeEntity): HtmlText {
   const { text, isCut: isTruncated } = readPartText(octets, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
@@ -119,7 +119,7 @@ function collectForwardedFiles(
 ): ForwardedFile[] {
   if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
   const cutTexts = parsed.content.texts.filter((_, i) => isQuoteTruncated || texts[i]?.isTruncated);
-  const files = messageFiles(parsed, { cutTexts }, language).map(({ name, type, content }) => ({
+  const files = listMessageFiles(parsed, { cutTexts }, language).map(({ name, type, content }) => ({
     name,
     type,
     pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },

@@ -6,7 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { SubmissionHeader } from '#domain/partners/webmail/submission.ts';
-import { spoolFile, type UploadFile } from '#node/partners/page-kit/message-upload.ts';
+import { createUploadFile, type UploadFile } from '#node/partners/page-kit/message-upload.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SealedTo, sealedFolder } from './compose-calls.ts';
@@ -51,8 +51,8 @@ export async function openSealedUploads(
     createMessage(upload, submissionHeader, mailboxHeader, ownKey) {
       mailboxKey = ownKey;
       const targets = [
-        spoolFile(gatewaySpool, upload, submissionHeader),
-        spoolFile(mailboxSpool, upload, mailboxHeader),
+        createUploadFile(gatewaySpool, upload, submissionHeader),
+        createUploadFile(mailboxSpool, upload, mailboxHeader),
       ] as const;
       return {
         get sizeBytes() {
@@ -85,7 +85,7 @@ async function writeWhole(
   header: SubmissionHeader | MessageHeader,
   content: Uint8Array,
 ): Promise<void> {
-  const file = spoolFile(spool, upload, () => header);
+  const file = createUploadFile(spool, upload, () => header);
   await file.push(content);
   await file.commit(0);
 }

@@ -110,8 +110,8 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
       routerOptions: { maxParamLength: INVITATION_TOKEN_CHARS_MAX },
     },
   });
-  const cookies = createVisitors(isTls);
-  const { getBrowserDigest, getPdfMailbox, clearSession, getLanguage, setLanguage } = cookies;
+  const visitors = createVisitors(isTls);
+  const { getBrowserDigest, getPdfMailbox, clearSession, getLanguage, setLanguage } = visitors;
   const getSession = async (request: FastifyRequest): Promise<SessionHandle | null> => {
     const browser = getBrowserDigest(request);
     return browser === '' ? null : parent.session({ browser });
@@ -139,7 +139,7 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
     return { language, branding: branding ?? DEFAULT_BRANDING, root, returnPath };
   }
 
-  const site: Site = { parent, visitors: cookies, getSession, buildPageContext };
+  const site: Site = { parent, visitors, getSession, buildPageContext };
 
   async function showSignIn(
     request: FastifyRequest,
@@ -151,7 +151,7 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
     const isPdfMailbox = MAILBOX_NAME.test(form.address);
     const returnPath = isPdfMailbox ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
     const pageContext = await buildPageContext(request, returnPath);
-    const link = problem?.kind === 'signedOut' ? '' : cookies.getLinkToken(request);
+    const link = problem?.kind === 'signedOut' ? '' : visitors.getLinkToken(request);
     const offersCode = (await getSharedSettings(site))?.offersCodes;
     return sendPage(
       reply,

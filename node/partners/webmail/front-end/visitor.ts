@@ -4,7 +4,7 @@ import { createHash, createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
-import { browserLanguage, cookieWriter, getCookie } from '#node/partners/page-kit/http.ts';
+import { browserLanguage, createCookieWriter, getCookie } from '#node/partners/page-kit/http.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { LINK_TOKEN } from '#node/partners/webmail/protocol/message-link.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
@@ -33,7 +33,7 @@ export interface Visitors {
 const hashToken = (token: string): string => createHash('sha256').update(token).digest('base64url');
 
 export function createVisitors(isTls: boolean): Visitors {
-  const { hostPrefix, setForSession, setForYear, remove } = cookieWriter(isTls);
+  const { hostPrefix, setForSession, setForYear, remove } = createCookieWriter(isTls);
   const name = `${hostPrefix}sealgate-mailbox`;
   const addressCookie = `${name}-address`;
   return {

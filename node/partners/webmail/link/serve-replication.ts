@@ -18,11 +18,11 @@ import { serveRoute } from './serve-route.ts';
 const LEASE_MS = 60_000;
 const CHANGES_MAX = 500;
 
-const OWNER_NOTICES_KEY = new RegExp(
+const ROW_KEY = new RegExp(
   `^(mailbox|item)/(${MAILBOX_NAME.source.slice(1, -1)})(?:/(${ITEM_NAME.source.slice(1, -1)}))?$`,
 );
 const rowsSchema = z.strictObject({
-  rows: z.array(z.object({ key: z.string().regex(OWNER_NOTICES_KEY), row: z.unknown() })).max(CHANGES_MAX),
+  rows: z.array(z.object({ key: z.string().regex(ROW_KEY), row: z.unknown() })).max(CHANGES_MAX),
 });
 
 export function serveReplication(
@@ -46,7 +46,7 @@ export function serveReplication(
 
   /** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
   async function merge(key: string, row: unknown): Promise<string[]> {
-    const [, kind, mailbox = ''] = OWNER_NOTICES_KEY.exec(key) ?? [];
+    const [, kind, mailbox = ''] = ROW_KEY.exec(key) ?? [];
     if (kind === 'mailbox') {
       const owner = mailboxRowSchema.parse(row);
       if (owner.record.mailbox === mailbox) await store.mergeMailbox(owner);

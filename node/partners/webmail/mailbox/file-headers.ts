@@ -31,7 +31,7 @@ export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<strin
   const isInline = wantsInline && isViewable(file);
   return {
     'content-type': type,
-    'content-disposition': disposition(file.name, isInline ? 'inline' : 'attachment'),
+    'content-disposition': formatContentDisposition(file.name, isInline ? 'inline' : 'attachment'),
     // Browsers do not show PDFs in a sandbox, but their viewers are isolated anyway.
     'content-security-policy': type === PDF && isInline ? FILE_POLICY : `${FILE_POLICY}; sandbox`,
     'x-content-type-options': 'nosniff',
@@ -39,7 +39,7 @@ export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<strin
 }
 
 /** RFC 6266 §4.3 and appendix D: an ASCII name for old clients, then the exact one (RFC 8187 §3.2). */
-function disposition(name: string, kind: 'inline' | 'attachment'): string {
+function formatContentDisposition(name: string, kind: 'inline' | 'attachment'): string {
   const plain = name
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')

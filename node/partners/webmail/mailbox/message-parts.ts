@@ -23,7 +23,7 @@ import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
 import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
-export const messageFiles = (
+export const listMessageFiles = (
   { octets, entity, content }: ParsedMessage,
   { cutTexts: truncatedTexts }: Pick<MessageParts, 'cutTexts'>,
   language: Language,
@@ -35,8 +35,8 @@ export const messageFiles = (
     PDF_LABELS[language],
   );
 
-/** The positions in `messageFiles` of the inline images that the text shows, such as the logo of a signature. */
-export function embeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
+/** The positions in `listMessageFiles` of the inline images that the text shows, such as the logo of a signature. */
+export function findEmbeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
   const attached = new Set(content.attachments.map(({ entity }) => entity));
   const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.clean.pictures] : [])));
   const inline = collectPictures(content).filter((picture) => !attached.has(picture));
@@ -50,7 +50,7 @@ export function replyToAddresses({ entity }: ParsedMessage): string[] {
   return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
 }
 
-/** With those of the forwarded messages that the page shows. */
+/** Includes the pictures of the forwarded messages that the page shows. */
 const collectPictures = ({ pictures, displayed }: MessageContent): MimeEntity[] => [
   ...pictures.values(),
   ...displayed.flatMap((part) => (part.kind === 'mail' ? collectPictures(part.content) : [])),
@@ -78,7 +78,7 @@ export interface DisplayOptions {
 
 /** Enough for a long thread, and still manageable for a phone. */
 const PLAIN_CHARS_MAX = 300_000;
-/** What every browser shows. Other pictures, such as HEIC, TIFF and EMF, are only listed as attachments. */
+/** The image types that every browser supports. Others, such as HEIC, TIFF and EMF, are only listed as attachments. */
 const PICTURE =
   /^image\/(?:p?jpe?g|(?:a|x-)?png|gif|webp|avif|(?:x-(?:ms-)?)?bmp|svg\+xml|x-icon|vnd\.microsoft\.icon)$/;
 /** The first bytes of HEIC and TIFF, which some programs label as JPEG. */

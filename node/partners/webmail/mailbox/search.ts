@@ -4,7 +4,7 @@ import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 const TERMS_MAX = 20;
 
 /** Returns null for an empty query. */
-export function messageFilter(query: string): ((header: MessageHeader) => boolean) | null {
+export function createMessageFilter(query: string): ((header: MessageHeader) => boolean) | null {
   const terms = normalise(query)
     .split(/\s+/)
     .filter((term) => term !== '')

@@ -16,6 +16,7 @@ export interface SignInListEntry {
   readonly system: string;
   /** Network address. */
   readonly peer: string;
+  /** `here` is the current session. */
   readonly state: 'here' | 'open' | 'ended';
 }
 
@@ -49,12 +50,8 @@ function signInRow(
   formToken: string,
 ): Html {
   const t = webmailTexts(pageContext.language);
-  const name =
-    browser === ''
-      ? t('account.unknownBrowser')
-      : system === ''
-        ? browser
-        : t('account.browserOn', { browser, system });
+  const browserName = system === '' ? browser : t('account.browserOn', { browser, system });
+  const name = browser === '' ? t('account.unknownBrowser') : browserName;
   const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
   return html`<li><p>${timeElement(pageContext.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
 ${

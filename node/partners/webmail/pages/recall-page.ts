@@ -1,5 +1,5 @@
 /**
- * The page on which a sender sees what became of a message, and recalls it, withdraws access or sets an expiry;
+ * The page on which a sender sees the status of a message, and recalls it, withdraws access or sets an expiry;
  * and the page that its recipient sees afterwards.
  */
 
@@ -16,7 +16,12 @@ const DEFAULT_DAYS = 7;
 const DATE = { date: '{{date}}' };
 
 /** `path` is the page's own, relative to the root. */
-export function recallPage(pageContext: PageContext, view: RecallView, path: string, number: number): string {
+export function recallPage(
+  pageContext: PageContext,
+  view: RecallView,
+  path: string,
+  pageIndex: number,
+): string {
   const { language, root } = pageContext;
   const t = webmailTexts(language);
   const { subject, sentAtMs, rows, pages, unread, read, hasFailed } = view;
@@ -27,8 +32,8 @@ export function recallPage(pageContext: PageContext, view: RecallView, path: str
     ...(read > 0 && unread + read > 1 ? [button('withdraw', t('recall.withdrawAll'))] : []),
   ];
   const links = [
-    ...(number > 0 ? [html`<a href="${pageUrl(number - 1)}">${t('recall.previous')}</a> `] : []),
-    ...(number + 1 < pages ? [html`<a href="${pageUrl(number + 1)}">${t('recall.next')}</a>`] : []),
+    ...(pageIndex > 0 ? [html`<a href="${pageUrl(pageIndex - 1)}">${t('recall.previous')}</a> `] : []),
+    ...(pageIndex + 1 < pages ? [html`<a href="${pageUrl(pageIndex + 1)}">${t('recall.next')}</a>`] : []),
   ];
   return page(
     pageContext,
@@ -38,14 +43,14 @@ export function recallPage(pageContext: PageContext, view: RecallView, path: str
 ${subject !== '' && html`<dt>${t('recall.subject')}</dt><dd><bdi>${subject}</bdi></dd>`}
 <dt>${t('recall.sent')}</dt><dd>${timeElement(language, sentAtMs)}</dd>
 </dl>
-${isPending && html`<p class="note" role="status">${t('recall.pendingNote')} <a href="${pageUrl(number)}">${t('recall.reload')}</a></p>`}
-<form method="post" action="${pageUrl(number)}">
+${isPending && html`<p class="note" role="status">${t('recall.pendingNote')} <a href="${pageUrl(pageIndex)}">${t('recall.reload')}</a></p>`}
+<form method="post" action="${pageUrl(pageIndex)}">
 <ul class="recipients">${rows.map((row) => rowHtml(language, row))}</ul>
 ${links.length > 0 && html`<p class="answers">${links}</p>`}
 ${bulkButtons.length > 0 && html`<div class="stack">${bulkButtons}</div>`}
 </form>
 ${unread + read > 0 && html`<p class="hint">${t('recall.limits')}</p>`}
-${expiryForm(language, view.daysMax, pageUrl(number))}`,
+${expiryForm(language, view.daysMax, pageUrl(pageIndex))}`,
   );
 }
 

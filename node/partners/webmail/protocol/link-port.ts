@@ -35,6 +35,7 @@ export interface ReplicatedRow {
 /** Gateways pass these on without reading them either. */
 interface FailedSignIns {
   readonly failures: readonly unknown[];
+  /** The last successful sign-in of each account. */
   readonly right: object;
 }
 

@@ -62,5 +62,6 @@ export type Note = z.infer<typeof noteSchema>;
 /** Header of the sealed file of a note. */
 export interface NoteHeader {
   readonly v: 1;
-  readonly told: Note; // legacy name
+  /** The note that the server reports. */
+  readonly told: Note;
 }

@@ -2,7 +2,7 @@
  * The settings that gateways push to their webmail servers: branding, limits and the key that submissions are sealed to.
  *
  * New fields must be optional, because an older gateway omits them. Servers ignore unknown fields, except those without
- * the feature `open-settings` (poll.ts), which get only `basicSettings`.
+ * the feature `open-settings` (poll.ts), which get only `pickBasicSettings`.
  */
 
 import { z } from 'zod';
@@ -77,5 +77,5 @@ const BASIC_FIELDS = new Set<string>(
 );
 
 /** The fields that every release accepts. */
-export const basicSettings = (settings: object): object =>
+export const pickBasicSettings = (settings: object): object =>
   Object.fromEntries(Object.entries(settings).filter(([name]) => BASIC_FIELDS.has(name)));

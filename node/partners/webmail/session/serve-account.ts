@@ -18,8 +18,8 @@ import {
 } from '#node/partners/webmail/pages/account-pages.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { createComposeView } from './compose-view.ts';
-import { type Session, verifiedForm } from './session.ts';
-import { browserNames, openSignIn } from './sign-in-details.ts';
+import { readVerifiedForm, type Session } from './session.ts';
+import { openSignIn, parseUserAgent } from './sign-in-details.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
 
@@ -32,14 +32,14 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
       const facts = openSignIn(about, session.keyring.getKey('password'));
       if (!facts) return [];
       const state = id === start.id ? ('here' as const) : isOpen ? ('open' as const) : ('ended' as const);
-      return [{ id, atMs, peer: facts.peer, ...browserNames(facts.browser), state }];
+      return [{ id, atMs, peer: facts.peer, ...parseUserAgent(facts.browser), state }];
     });
     const pageContext = session.pageContext(request, 'account');
     return sendPage(reply, 200, accountPage(pageContext, session.start.address, signIns, formToken));
   });
 
   app.post('/account/end', async (request, reply) => {
-    const id = verifiedForm(request, session)?.get('id') ?? '';
+    const id = readVerifiedForm(request, session)?.get('id') ?? '';
     if (!SESSION_ID.test(id)) return reply.code(403).send();
     await parent.endSession({ id });
     return reply.redirect('../account', 303);
@@ -50,7 +50,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   );
 
   app.post('/account/delete', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     const pageContext = session.pageContext(request, 'account/delete');
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
       return sendPage(reply, 403, deletePage(pageContext, formToken, true));
@@ -73,11 +73,10 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const ownAddresses = [session.start.address];
     const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, ownAddresses);
     if (problem) return problem;
-    // The issued password has passed through other hands, so it cannot be chosen again.
-    return (await isGuessable(password, ownAddresses)) ||
-      (session.mustChange && (await session.isPassword(password)))
-      ? 'too-simple'
-      : null;
+    if (await isGuessable(password, ownAddresses)) return 'too-simple';
+    // Others may know the issued password, so it cannot be chosen again.
+    const isIssuedPassword = session.mustChange && (await session.isPassword(password));
+    return isIssuedPassword ? 'too-simple' : null;
   }
 
   function show(
@@ -95,7 +94,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   app.get('/password', async (request, reply) => show(request, reply, null));
 
   app.post('/password', async (request, reply) => {
-    const fields = verifiedForm(request, session);
+    const fields = readVerifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     // Require the current password, so that someone who finds an unlocked phone cannot take over the mailbox.
     const isOwner = session.mustChange || (await session.isPassword(fields.get('current') ?? ''));
@@ -115,7 +114,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
  */
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
-  const composePages = createComposeView(session);
+  const composeView = createComposeView(session);
   root.register(async (app) => {
     app.addContentTypeParser(
       'multipart/form-data',
@@ -137,7 +136,7 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
       const problem = await checkOwnKey(bytes, start.address, Date.now());
       if (problem !== null) return sendPage(reply, 422, ownKeyPage(pageContext, formToken, problem));
       const upload = newUploadId();
-      const recipients = (await composePages.listContacts()).map((contact) => contact.address).slice(0, 1);
+      const recipients = (await composeView.listContacts()).map((contact) => contact.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
       await (await getComposer(session).files()).key(upload, header, bytes);
       const isCollected = await parent.sendKey({ upload });

@@ -11,11 +11,11 @@ import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
 import {
+  buildSentHeader,
   type ComposeForm,
+  createInitialForm,
   EMPTY_FORM,
-  initialForm,
   readForm,
-  sentHeader,
 } from '#node/partners/webmail/compose/compose-form.ts';
 import { getComposer } from '#node/partners/webmail/compose/composer.ts';
 import { isInDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
@@ -26,14 +26,14 @@ import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { type ComposeView, createComposeView, requestLanguage } from './compose-view.ts';
 import { sendNotFound } from './message-request.ts';
-import { listUncollectedNames, type Session, verifiedForm } from './session.ts';
+import { listUncollectedNames, readVerifiedForm, type Session } from './session.ts';
 
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
   const { start, parent } = session;
   const { shared } = start;
-  const composePages = createComposeView(session);
+  const composeView = createComposeView(session);
   /** A function, because the address is known only after signing in. */
   const partner = () => ({ address: start.address, domains: shared.domains });
   let uploads = 0;
@@ -50,13 +50,13 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
   async function handleSubmission(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
-    const original = await composePages.openOriginal(request, query);
+    const original = await composeView.openOriginal(request, query);
     try {
       if (query.kind === 'forward' && original === null) {
         const fields = await readFields(request.raw, request.headers);
         const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
         const error = webmailTexts(requestLanguage(request))('compose.originalGone');
-        return composePages.show(request, reply, 422, {
+        return composeView.show(request, reply, 422, {
           form,
           draft: readDraftRef(fields),
           original: null,
@@ -78,15 +78,15 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const originalAddresses = original
       ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, partner())]
       : [];
-    const contacts = (await composePages.listContacts()).map((contact) => contact.address);
+    const contacts = (await composeView.listContacts()).map((contact) => contact.address);
     const allowedRecipients = [
       ...contacts,
       ...originalAddresses.filter((recipient) => isInDomains(recipient, shared.domains)),
     ].map(addressKey);
     const isAllowed = (recipient: string): boolean => allowedRecipients.includes(addressKey(recipient));
     const { address } = start;
-    const author = await composePages.author(original);
-    const leftOut = composePages.leftOut(kind, original);
+    const author = await composeView.author(original);
+    const leftOut = composeView.leftOut(kind, original);
     let sent = EMPTY_FORM;
     const upload = newUploadId();
     const { files, drafts, collectedIds, getSealing } = getComposer(session);
@@ -101,14 +101,14 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
           ...(start.ofPdf && { pdfProof: start.pdfProof }),
         }),
         (sizeBytes, count) => ({
-          ...sentHeader(sent, author.address, sizeBytes, count + (original?.forwarded.length ?? 0)),
+          ...buildSentHeader(sent, author.address, sizeBytes, count + (original?.forwarded.length ?? 0)),
           from: formatDisplayedAddress(author),
           ...(leftOut !== '' && { leftOut }),
         }),
         publicKey,
       ),
-      limits: composePages.limits,
-      formToken: composePages.formToken(),
+      limits: composeView.limits,
+      formToken: composeView.formToken(),
       fieldsFirst: true,
       forwarded: original?.forwarded ?? [],
       mayBeEmpty: kind === 'forward',
@@ -137,8 +137,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       submission?: string,
     ): Promise<FastifyReply> => {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
-      const error = composePages.problem(request, problem);
-      return composePages.show(request, reply, status, {
+      const error = composeView.problem(request, problem);
+      return composeView.show(request, reply, status, {
         form,
         draft,
         original,
@@ -187,16 +187,16 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const savedDraft = draft === null ? null : await getComposer(session).drafts.read(draft);
       if (draft !== null && !savedDraft) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
       const form = savedDraft?.form ?? readForm(query) ?? EMPTY_FORM;
-      const original = await composePages.openOriginal(request, form);
+      const original = await composeView.openOriginal(request, form);
       try {
         const needsNoOriginal = savedDraft !== null || form.kind === 'new';
         if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
         const initialValues =
           original && !savedDraft && form.kind !== 'new'
-            ? initialForm(form.kind, form.about, original.header, partner(), original.replyTo)
+            ? createInitialForm(form.kind, form.about, original.header, partner(), original.replyTo)
             : form;
         const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
-        return await composePages.show(request, reply, 200, state);
+        return await composeView.show(request, reply, 200, state);
       } finally {
         original?.close();
       }
@@ -207,9 +207,9 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const canAccept = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
       if (!canAccept) {
         const fields = await readFields(request.raw, request.headers);
-        const error = composePages.problem(request, 'unavailableText');
+        const error = composeView.problem(request, 'unavailableText');
         const form = readForm(fields) ?? EMPTY_FORM;
-        return composePages.show(request, reply, 503, {
+        return composeView.show(request, reply, 503, {
           form,
           draft: readDraftRef(fields),
           original: null,
@@ -242,38 +242,36 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       return sendPage(reply, 200, page);
     });
 
-    serveDrafts(app, session, composePages);
+    serveDrafts(app, session, composeView);
   });
 }
 
 /** `app` must pass multipart bodies through unparsed. */
-function serveDrafts(app: FastifyInstance, session: Session, composePages: ComposeView): void {
+function serveDrafts(app: FastifyInstance, session: Session, composeView: ComposeView): void {
   /** The script requests JSON. Without JavaScript, the button gets a page. */
   app.post('/draft', async (request, reply) => {
     const fields = await readFields(request.raw, request.headers);
     const form = readForm(fields);
-    if (!form || fields.get('token') !== composePages.formToken()) {
+    if (!form || fields.get('token') !== composeView.formToken()) {
       const page = otherAccountPage(session.pageContext(request, null), fields.get('message') ?? '');
       return sendPage(reply, 422, page);
     }
     const draft = readDraftRef(fields);
     try {
       const { ref, isConflictCopy } = await getComposer(session).drafts.save(draft, form);
+      // `isApart` tells the script that the text was saved as a separate draft.
       if (request.headers.accept === 'application/json') return { ...ref, isApart: isConflictCopy };
       const t = webmailTexts(requestLanguage(request));
       const notice = isConflictCopy ? t('compose.draftConflict') : t('compose.draftSaved');
-      const original = await composePages.openOriginal(request, form);
-      const response = await composePages.show(request, reply, 200, { form, draft: ref, original, notice });
+      const original = await composeView.openOriginal(request, form);
+      const response = await composeView.show(request, reply, 200, { form, draft: ref, original, notice });
       original?.close();
       return response;
     } catch {
       // The disk is full or the server is stopping, so show the form again with the text.
       const isFull = await session.parent.isFull({}).catch(() => false);
-      const error = composePages.problem(
-        request,
-        isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText',
-      );
-      return composePages.show(request, reply, 503, { form, draft, original: null, error });
+      const error = composeView.problem(request, isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText');
+      return composeView.show(request, reply, 503, { form, draft, original: null, error });
     }
   });
 
@@ -283,7 +281,7 @@ function serveDrafts(app: FastifyInstance, session: Session, composePages: Compo
   });
 
   app.post('/drafts', async (request, reply) => {
-    const fields = verifiedForm(request, session);
+    const fields = readVerifiedForm(request, session);
     if (fields) await getComposer(session).drafts.remove(fields.get('draft') ?? '');
     return reply.redirect('./drafts', 303);
   });

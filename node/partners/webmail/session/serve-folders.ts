@@ -2,23 +2,23 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { EMPTY_FORM, sentHeader } from '#node/partners/webmail/compose/compose-form.ts';
+import { buildSentHeader, EMPTY_FORM } from '#node/partners/webmail/compose/compose-form.ts';
 import { getComposer } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { messageFilter } from '#node/partners/webmail/mailbox/search.ts';
+import { createMessageFilter } from '#node/partners/webmail/mailbox/search.ts';
 import { messageListPage } from '#node/partners/webmail/pages/message-list-page.ts';
 import { deletePage } from '#node/partners/webmail/pages/message-pages.ts';
 import { domainForHost } from '#node/partners/webmail/protocol/site-branding.ts';
 import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
-import { listUncollectedNames, type Session, sessionTimeZone, verifiedForm } from './session.ts';
+import { listUncollectedNames, readVerifiedForm, type Session, sessionTimeZone } from './session.ts';
 
 async function saveIndex(session: Session): Promise<void> {
   const created = await session.mailbox().newIndex();
   if (!created) return;
   const upload = newUploadId();
-  const header = sentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
+  const header = buildSentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
   const { signIn, publicKey } = session.keyring.sealing();
   await (await getComposer(session).files()).draft(upload, header, created.content, publicKey);
   await session.parent.keepDraft({ name: `c.${upload}`, base: 0, upload, signIn });
@@ -52,7 +52,7 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
     const mailbox = session.mailbox();
     const rows = await mailbox.rows(folder);
     const searchText = firstValue(query.q).trim();
-    const matches = messageFilter(searchText);
+    const matches = createMessageFilter(searchText);
     const matching = matches && (await mailbox.withHeaders(rows)).filter(({ header }) => matches(header));
     // The index is only a cache, so a failure can be ignored.
     if (matching) saveIndex(session).catch(() => {});
@@ -116,7 +116,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post('/delete', async (request, reply) => {
-    const fields = verifiedForm(request, session);
+    const fields = readVerifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     const messages = await findMessages(fields.getAll('letter'));
     const isSent = messages[0]?.row.name.startsWith('s.') ?? false;
@@ -127,7 +127,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post<MessageRoute>('/letters/:name/unread', async (request, reply) => {
-    if (!verifiedForm(request, session)) return reply.code(403).send();
+    if (!readVerifiedForm(request, session)) return reply.code(403).send();
     const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
     await parent.setNew({ name: message.row.name, is: true });

@@ -14,8 +14,8 @@ import { coRecipients } from '#node/partners/webmail/compose/contacts.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { documentBytes, documentHeaders } from '#node/partners/webmail/mailbox/message-document.ts';
 import {
-  embeddedFiles,
-  messageFiles,
+  findEmbeddedFiles,
+  listMessageFiles,
   messageParts,
   type ParsedMessage,
   parseMessage,
@@ -69,8 +69,8 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
         older,
         formToken,
         isPdfCopy: session.start.ofPdf,
-        files: parsed && text ? messageFiles(parsed, text, pageContext.language) : [],
-        embedded: parsed && text ? embeddedFiles(parsed, text) : new Set(),
+        files: parsed && text ? listMessageFiles(parsed, text, pageContext.language) : [],
+        embedded: parsed && text ? findEmbeddedFiles(parsed, text) : new Set(),
         replyTo: parsed ? replyToAddresses(parsed) : [],
         hasCoRecipients: coRecipients(header, session.start.address).length > 0,
         expiresAtMs: row.expiresAtMs,
@@ -106,7 +106,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const text = await messageParts(parsed, { language, showsRemoteImages: false });
       const { from, to, cc, subject, atMs } = message.header;
       const labels = PDF_LABELS[language];
-      const names = messageFiles(parsed, text, language).map(({ name }) => name);
+      const names = listMessageFiles(parsed, text, language).map(({ name }) => name);
       const title = html`${subject || labels.noSubject}`;
       const heading = html`${PRINT_STYLE}<h1>${title}</h1>${rowsHtml([
         [labels.from, from],
@@ -123,7 +123,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
 }
 
 const listFiles = async (parsed: ParsedMessage, language: PageContext['language']) =>
-  messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
+  listMessageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
 
 /** Downloads of the attachments and of the message itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {

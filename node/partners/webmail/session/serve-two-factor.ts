@@ -28,7 +28,7 @@ import { toRelyingParty, verifyAssertion, verifyRegistration } from '#node/platf
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { findTotpStep, newTotpSecret, totpUri } from '#node/platform/auth/totp.ts';
-import { type Session, verifiedForm } from './session.ts';
+import { readVerifiedForm, type Session } from './session.ts';
 
 const ATTEMPTS_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
@@ -113,7 +113,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   );
 
   app.post('/second', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     if (isSignedIn) return reply.redirect(`./${hooks.next()}`, 303);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
@@ -154,7 +154,7 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
   };
 
   root.post('/account/confirm', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
       return askForPassword(request, reply, 403, true);
     confirmedUntilMs = performance.now() + CONFIRMED_MS;
@@ -225,7 +225,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   app.get('/account/app', (request, reply) => showApp(request, reply, false));
 
   app.post('/account/app', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
     if (factor.app) return reply.redirect('./second', 303);
@@ -236,7 +236,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   });
 
   app.post('/account/passkey', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
     const created = verifyRegistration(
@@ -256,13 +256,13 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   });
 
   app.post('/account/recovery', async (request, reply) => {
-    if (!verifiedForm(request, session) || !hasSecondFactor(session.secondFactor()))
+    if (!readVerifiedForm(request, session) || !hasSecondFactor(session.secondFactor()))
       return reply.code(403).send();
     return saveWithNewCodes(request, reply, session.secondFactor());
   });
 
   app.post('/account/remove', async (request, reply) => {
-    const form = verifiedForm(request, session);
+    const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const target = form.get('what');
     const current = session.secondFactor();

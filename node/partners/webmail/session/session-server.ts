@@ -45,11 +45,11 @@ import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
 import {
   KEY_HEADER,
   LANGUAGE_HEADER,
+  readVerifiedForm,
   type Session,
   type SignInForm,
   type SignInPort,
   type SignInRefusal,
-  verifiedForm,
 } from './session.ts';
 import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
@@ -235,7 +235,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     language: () => requireOpen(signIn).language,
   });
   app.post('/sign-out', async (request, reply) => {
-    if (!verifiedForm(request, session)) return reply.code(403).send();
+    if (!readVerifiedForm(request, session)) return reply.code(403).send();
     session.endAfter(reply);
     return reply.redirect('./signed-out', 303);
   });

@@ -78,7 +78,7 @@ export const KEY_HEADER = 'x-sealgate-session';
 export const LANGUAGE_HEADER = 'x-sealgate-language';
 
 /** Returns null unless the form has this session's token. */
-export function verifiedForm(
+export function readVerifiedForm(
   request: FastifyRequest,
   { formToken }: Pick<Session, 'formToken'>,
 ): URLSearchParams | null {

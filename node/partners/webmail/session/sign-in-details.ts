@@ -42,7 +42,7 @@ const SYSTEMS = [
 ] as const;
 
 /** The familiar browser and system names for a User-Agent; empty if unknown. */
-export function browserNames(userAgent: string): { readonly browser: string; readonly system: string } {
+export function parseUserAgent(userAgent: string): { readonly browser: string; readonly system: string } {
   const findName = (names: readonly (readonly [RegExp, string])[]): string =>
     names.find(([pattern]) => pattern.test(userAgent))?.[1] ?? '';
   return { browser: findName(BROWSERS), system: findName(SYSTEMS) };

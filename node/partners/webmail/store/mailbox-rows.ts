@@ -167,10 +167,10 @@ function mergeCredentials(local: MailboxRow, incoming: MailboxRow): MailboxRow {
     ...(isIssuedLockObsolete && { lock: null }),
     ...(secondRemoved > 0 && { secondRemoved }),
   }));
-  return { record: laterRecord(a as MailboxRecord, b as MailboxRecord), chosen };
+  return { record: pickLaterRecord(a as MailboxRecord, b as MailboxRecord), chosen };
 }
 
-function laterRecord(a: MailboxRecord, b: MailboxRecord): MailboxRecord {
+function pickLaterRecord(a: MailboxRecord, b: MailboxRecord): MailboxRecord {
   if (a.changes !== b.changes) return b.changes > a.changes ? b : a;
   return pickByJsonOrder(a, b);
 }
@@ -198,7 +198,7 @@ export function mergeItemRows(local: ItemRow, incoming: ItemRow): ItemRow {
   const isSame = !isNewer(local, incoming) && !isNewer(incoming, local);
   const newExpiry = pickLatest(local.newExpiry ?? null, incoming.newExpiry ?? null);
   const normalize = (row: ItemRow): ItemRow =>
-    contentFields(newExpiry ? { ...row, expiresAtMs: newExpiry.untilMs } : row);
+    pickContentFields(newExpiry ? { ...row, expiresAtMs: newExpiry.untilMs } : row);
   const base = isSame
     ? pickByJsonOrder(normalize(local), normalize(incoming))
     : normalize(isNewer(local, incoming) ? incoming : local);
@@ -227,7 +227,7 @@ function mergeAccess(local: ItemRow, incoming: ItemRow): Pick<ItemRow, 'signIn' 
 }
 
 /** The row without its status times and with a fixed key order, so that rows can be compared as text. */
-function contentFields(row: ItemRow): ItemRow {
+function pickContentFields(row: ItemRow): ItemRow {
   const { name, version, atMs, expiresAtMs, sizeBytes } = row;
   const optionalFields = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((field) => [
     field,

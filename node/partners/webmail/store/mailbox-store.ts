@@ -328,8 +328,7 @@ const linkIndexKey = (digest: string, key: string): string => `link/${digest}/${
 
 function derive(key: string, row: unknown): DerivedData {
   if (key.startsWith('mailbox/')) return { tallies: { mailboxes: 1 }, indexKeys: [] };
-  const { sizeBytes, expiresAtMs, goneAtMs } = row as ItemRow;
-  const { link } = row as ItemRow;
+  const { sizeBytes, expiresAtMs, goneAtMs, link } = row as ItemRow;
   const links = link ? [linkIndexKey(link.digest, key)] : [];
   if (goneAtMs === undefined)
     return {

@@ -16,7 +16,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 const NAME_PATTERN = /^[A-Za-z0-9._-]{1,200}$/;
 const SUFFIX = '.sgf';
 const HOLDER_SUFFIX = '.holder';
-/** Long after the other gateways have taken over everything that it had accepted. */
+/** Well beyond the time that the other gateways need to take over a failed gateway's messages. */
 const RESERVATION_TIMEOUT_MS = 600_000;
 /** How long a gateway that released a submission must leave it to the others. Longer than a poll. */
 const RELEASE_COOLDOWN_MS = 30_000;
@@ -35,7 +35,7 @@ export interface Outbox {
   release(name: string, gateway: string): boolean;
   /** Moves in a synced file. It is durable when this returns. */
   put(name: string, path: string): void;
-  /** The gateway has it on stable storage. */
+  /** Records that the gateway has the submission on stable storage. */
   markStored(name: string): void;
   /** The submission has entered the mail pipeline. */
   markCollected(name: string): void;
@@ -118,10 +118,10 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
     },
     async waitUntilCollected(name, timeoutMs) {
       if (storedByGateway.has(name) || !exists(name)) return true;
-      const taken = Promise.withResolvers<boolean>();
-      const waiter = { name, wake: () => taken.resolve(true) };
+      const collected = Promise.withResolvers<boolean>();
+      const waiter = { name, wake: () => collected.resolve(true) };
       waiters.add(waiter);
-      return withTimeout(taken.promise, timeoutMs, () => false).finally(() => waiters.delete(waiter));
+      return withTimeout(collected.promise, timeoutMs, () => false).finally(() => waiters.delete(waiter));
     },
     recordHeartbeat: (gateway) => void lastSeenMs.set(gateway, nowMs()),
     onPut(notify) {

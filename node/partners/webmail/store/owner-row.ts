@@ -47,11 +47,14 @@ const removalCount = (second: OwnerRow['second']): number => second?.afterRemova
 export const getSecondFactor = (owner: OwnerRow | undefined, publicKey: string): string | null =>
   owner?.second?.publicKey === publicKey ? owner.second.sealed : null;
 
-/** `removed` is the mailbox record's `secondRemoved`, so ordering a factor against its removal does not depend on clocks. */
+/**
+ * `currentRemovalCount` is the mailbox record's `secondRemoved`, so ordering a factor against its removal does not
+ * depend on clocks.
+ */
 export function mergeOwnerRows(
   local: OwnerRow = NO_OWNER_ROW,
   incoming: OwnerRow = NO_OWNER_ROW,
-  removed = 0,
+  currentRemovalCount = 0,
 ): OwnerRow {
   const localFactor = local.second;
   const incomingFactor = incoming.second;
@@ -59,7 +62,7 @@ export function mergeOwnerRows(
     removalCount(incomingFactor) - removalCount(localFactor) ||
     (incomingFactor?.atMs ?? 0) - (localFactor?.atMs ?? 0);
   const latest = order > 0 ? incomingFactor : localFactor;
-  const second = removalCount(latest) < removed ? null : latest;
+  const second = removalCount(latest) < currentRemovalCount ? null : latest;
   const byId = new Map<string, SignIn>();
   for (const signIn of [...local.signIns, ...incoming.signIns]) {
     const existing = byId.get(signIn.id);

@@ -74,13 +74,13 @@ export class RowStore {
     options: RowStoreOptions,
     level: Level,
     id: string,
-    last: number,
+    lastChangeNumber: number,
     tallies: Record<string, number>,
   ) {
     this.#options = options;
     this.#level = level;
     this.id = id;
-    this.#lastChangeNumber = last;
+    this.#lastChangeNumber = lastChangeNumber;
     this.#tallies = tallies;
   }
 
@@ -206,13 +206,13 @@ export class RowStore {
     const rows = new Map(keys.map((key, i) => [key, storedRows[i]]));
     const batch: Batch = new Map();
     const tallies = { ...this.#tallies };
-    let last = this.#lastChangeNumber;
+    let changeNumber = this.#lastChangeNumber;
     const results = pendingWrites.map(({ key, update }) => {
       const existing = rows.get(key);
       const after = update(existing?.row);
       if (after !== existing?.row && !(after === null && existing === undefined)) {
-        last = Math.max(last + 1, Date.now() * CHANGES_PER_MS);
-        const stored = after === null ? undefined : { row: after, number: last };
+        changeNumber = Math.max(changeNumber + 1, Date.now() * CHANGES_PER_MS);
+        const stored = after === null ? undefined : { row: after, number: changeNumber };
         this.#stageChange(batch, tallies, key, existing, stored);
         rows.set(key, stored);
       }
@@ -225,7 +225,7 @@ export class RowStore {
       );
       await this.#level.batch<string, unknown>(writes, { sync: true });
       this.#tallies = tallies;
-      this.#lastChangeNumber = last;
+      this.#lastChangeNumber = changeNumber;
     }
     for (const [i, { resolve }] of pendingWrites.entries()) resolve(results[i] as MergeResult<unknown>);
   }

@@ -7,7 +7,11 @@ import type { FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { VisitorSubmissionHeader } from '#domain/partners/contact/visitor-submission.ts';
 import type { ComposeLimits } from '#node/partners/page-kit/compose-form.ts';
-import { spoolFile, type UploadFile, type UploadResult } from '#node/partners/page-kit/message-upload.ts';
+import {
+  createUploadFile,
+  type UploadFile,
+  type UploadResult,
+} from '#node/partners/page-kit/message-upload.ts';
 import { receiveUpload } from '#node/partners/page-kit/upload.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import { openSealedFolder } from '#node/partners/webmail/compose/sealed-uploads.ts';
@@ -23,6 +27,7 @@ import type { VisitorSite } from './visitor-site.ts';
 
 export interface VisitorFormContext {
   readonly pass: VisitorPass;
+  /** The gateway's validation of `pass`, with the sender and recipient that it allows. */
   readonly opened: OpenPass;
   readonly language: Language;
   readonly limits: ComposeLimits;
@@ -81,7 +86,7 @@ export function createMessageReceiver(
     let id = '';
     let permit = '';
     let admission: Admission | null = null;
-    const sealed = spoolFile(folder.spool, upload, (): VisitorSubmissionHeader => ({ v: 1, permit }));
+    const sealed = createUploadFile(folder.spool, upload, (): VisitorSubmissionHeader => ({ v: 1, permit }));
     const file: UploadFile = {
       get sizeBytes() {
         return sealed.sizeBytes;

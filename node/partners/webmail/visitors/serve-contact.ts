@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import { cookieWriter, getCookie, sendPage } from '#node/partners/page-kit/http.ts';
+import { createCookieWriter, getCookie, sendPage } from '#node/partners/page-kit/http.ts';
 import { formatWait } from '#node/partners/page-kit/texts.ts';
 import { CHECK_CONTACT_CODE, SEND_CONTACT_CODE } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { ServeForm } from './serve-form.ts';
@@ -26,14 +26,18 @@ const readField = ({ body }: FastifyRequest, name: string, charsMax: number): st
   body instanceof URLSearchParams ? (body.get(name) ?? '').trim().slice(0, charsMax) : '';
 
 export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm: ServeForm): void {
-  const { hostPrefix, setForSession, remove } = cookieWriter(site.isTls);
+  const { hostPrefix, setForSession, remove } = createCookieWriter(site.isTls);
   const pendingCookie = `${hostPrefix}sealgate-contact-code`;
   const ticketCookie = `${hostPrefix}sealgate-contact`;
   const listPages = async () => (await site.settings())?.contact?.pages ?? [];
   const sendNotFound = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
     sendPage(reply, 404, problemPage(await site.loadPageContext(request, null), 'noPage'));
 
-  function route(method: 'GET' | 'POST', step: string, serve: (visit: ContactRequest) => unknown): void {
+  function route(
+    method: 'GET' | 'POST',
+    step: string,
+    serve: (contactRequest: ContactRequest) => unknown,
+  ): void {
     app.route<{ Params: { domain: string } }>({
       method,
       url: `/contact/:domain${step}`,

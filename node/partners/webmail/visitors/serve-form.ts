@@ -16,13 +16,13 @@ import { visitorTexts } from './texts.ts';
 import { problemPage, writePage } from './visitor-pages.ts';
 import type { VisitorSettings, VisitorSite } from './visitor-site.ts';
 
-const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
-/** Concurrent posts, each using a few MB of memory. One network cannot take them all. */
+const MESSAGE_BYTES_MAX = 256 * 1024; // About 100 pages of text.
+/** Limits on concurrent POSTs, each of which uses a few MB of memory. One network cannot take all slots. */
 const POSTS_MAX = 40;
 const POSTS_PER_NETWORK_MAX = 5;
 
 export interface FormTarget {
-  /** Null if the visitor has none. */
+  /** The upload link or contact ticket that lets the visitor write; null if there is none. */
   readonly pass: VisitorPass | null;
   /** These paths are relative to the root. `startPath` confirms the address again, and is null for an upload link. */
   readonly path: string;
@@ -50,7 +50,7 @@ const readFormFields = async ({ method, raw, headers }: FastifyRequest): Promise
 export function createFormHandler(site: VisitorSite): ServeForm {
   const receive = createMessageReceiver(site);
   /** The network of each post in progress. */
-  const posts: string[] = [];
+  const activePostNetworks: string[] = [];
 
   async function sendUnavailable(
     { request, reply, target }: FormRequest,
@@ -61,11 +61,11 @@ export function createFormHandler(site: VisitorSite): ServeForm {
   }
 
   async function sendClosed(
-    visit: FormRequest,
+    formRequest: FormRequest,
     domain: string | undefined,
     message: string,
   ): Promise<FastifyReply> {
-    const { request, reply, target } = visit;
+    const { request, reply, target } = formRequest;
     const { startPath } = target;
     const context = await site.loadPageContext(
       request,
@@ -78,12 +78,12 @@ export function createFormHandler(site: VisitorSite): ServeForm {
   }
 
   async function serveOpen(
-    visit: FormRequest,
+    formRequest: FormRequest,
     pass: VisitorPass,
     opened: OpenPass,
     { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
   ): Promise<FastifyReply> {
-    const { request, reply, target } = visit;
+    const { request, reply, target } = formRequest;
     const context = await site.loadPageContext(request, target.path, opened.to);
     const { language } = context;
     const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
@@ -104,39 +104,39 @@ export function createFormHandler(site: VisitorSite): ServeForm {
     if (received.kind === 'stored') return reply.redirect(`${context.root}${target.sentPath}`, 303);
     const { admission, problem, fields, message } = received;
     if (admission?.kind === 'limited') return show(429, fields, problemText(language, admission, limits));
-    if (admission?.kind === 'closed') return sendClosed(visit, admission.domain, message);
+    if (admission?.kind === 'closed') return sendClosed(formRequest, admission.domain, message);
     if (problem === 'otherLetter')
       return sendPage(reply, 422, problemPage(context, 'otherForm', { message }));
     return show(problem === 'unavailableText' ? 503 : 422, fields, problemText(language, problem, limits));
   }
 
-  async function serve(visit: FormRequest): Promise<FastifyReply> {
-    const { request, target } = visit;
+  async function serve(formRequest: FormRequest): Promise<FastifyReply> {
+    const { request, target } = formRequest;
     const { pass } = target;
     const settings = await site.settings();
     const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
     const opened = isEnabled ? await site.call(request, OPEN_PASS, { pass }) : ({ kind: 'closed' } as const);
-    if (opened?.kind === 'open' && pass && settings) return serveOpen(visit, pass, opened, settings);
+    if (opened?.kind === 'open' && pass && settings) return serveOpen(formRequest, pass, opened, settings);
     const message = (await readFormFields(request)).get('message') ?? '';
-    if (opened?.kind !== 'closed') return sendUnavailable(visit, message);
-    return sendClosed(visit, 'domain' in opened ? opened.domain : undefined, message);
+    if (opened?.kind !== 'closed') return sendUnavailable(formRequest, message);
+    return sendClosed(formRequest, 'domain' in opened ? opened.domain : undefined, message);
   }
 
   return async (request, reply, target) => {
-    const visit = { request, reply, target };
-    if (request.method !== 'POST') return serve(visit);
+    const formRequest = { request, reply, target };
+    if (request.method !== 'POST') return serve(formRequest);
     const network = toNetworkKey(request.ip);
-    const networkPostCount = posts.filter((postNetwork) => postNetwork === network).length;
+    const networkPostCount = activePostNetworks.filter((postNetwork) => postNetwork === network).length;
     // Beyond the limits, a post is read only to return its text, and beyond twice the limits not at all.
-    const load = Math.max(posts.length / POSTS_MAX, networkPostCount / POSTS_PER_NETWORK_MAX);
-    if (load >= 2) return sendUnavailable(visit, '');
-    posts.push(network);
+    const load = Math.max(activePostNetworks.length / POSTS_MAX, networkPostCount / POSTS_PER_NETWORK_MAX);
+    if (load >= 2) return sendUnavailable(formRequest, '');
+    activePostNetworks.push(network);
     try {
       return await (load < 1
-        ? serve(visit)
-        : sendUnavailable(visit, (await readFormFields(request)).get('message') ?? ''));
+        ? serve(formRequest)
+        : sendUnavailable(formRequest, (await readFormFields(request)).get('message') ?? ''));
     } finally {
-      posts.splice(posts.indexOf(network), 1);
+      activePostNetworks.splice(activePostNetworks.indexOf(network), 1);
     }
   };
 }

@@ -1,4 +1,4 @@
-/** What the routes of the contact page and of upload links share. */
+/** Shared dependencies of the contact page and upload link routes. */
 import type { FastifyRequest } from 'fastify';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { rateWaitMs } from '#domain/partners/contact/sending-limits.ts';

@@ -7,7 +7,7 @@ import { diffieHellman, generateKeyPairSync, type KeyObject, publicDecrypt, veri
 import type { AnyKeyPacket } from 'openpgp';
 import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
 import { parseKeyCached } from '#node/formats/crypto/openpgp/key-cache.ts';
-import { mpi } from '#node/formats/crypto/openpgp/packets.ts';
+import { encodeMpi } from '#node/formats/crypto/openpgp/packets.ts';
 import { toPublicKeyObject } from '#node/formats/crypto/openpgp/public-key-object.ts';
 import { unwrapEcdh } from '#node/formats/crypto/openpgp/session-key-packet.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
@@ -74,7 +74,7 @@ export async function signWithHsmPart(
       const signature = await signDigest('rsa-pkcs1');
       if (!verifiesDigestInfo(publicKey, signature, Buffer.concat([DIGEST_INFO[hash], tbs])))
         throw wrongKeyError(keyId);
-      return mpi(signature);
+      return encodeMpi(signature);
     }
     case 'ec': {
       if (request.prehashed) throw new KeysError('wrong-key-type', 'ECDSA signs the data, not its digest');
@@ -99,7 +99,7 @@ function verifiesDigestInfo(publicKey: KeyObject, signature: Uint8Array, digestI
 function ecdsaToMpis(der: Uint8Array): Buffer {
   const rAt = der[1] === 0x81 ? 5 : 4;
   const rEnd = rAt + (der[rAt - 1] as number);
-  return Buffer.concat([mpi(der.subarray(rAt, rEnd)), mpi(der.subarray(rEnd + 2))]);
+  return Buffer.concat([encodeMpi(der.subarray(rAt, rEnd)), encodeMpi(der.subarray(rEnd + 2))]);
 }
 
 /** See `KeysPort.openPgpSessionKey`. An unavailable HSM is an error, never a wrong key. */

@@ -7,7 +7,7 @@
 import { constants, createHash, createPrivateKey, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
 import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
-import { mpi } from '#node/formats/crypto/openpgp/packets.ts';
+import { encodeMpi } from '#node/formats/crypto/openpgp/packets.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import {
@@ -126,7 +126,7 @@ export async function computeSignatureValue(
   switch (algorithm) {
     case enums.publicKey.rsaEncryptSign:
     case enums.publicKey.rsaSign:
-      return mpi(await rsaSignature(key, hash, request));
+      return encodeMpi(await rsaSignature(key, hash, request));
     case enums.publicKey.ecdsa: {
       if (request.prehashed) throw new KeysError('wrong-key-type', 'ECDSA signs the data, not its digest');
       const rs = await signAsync(hash, request.input, { key, dsaEncoding: 'ieee-p1363' });
@@ -157,5 +157,5 @@ export function signingDigest(hash: SigningHash, request: SigningInput): Uint8Ar
 }
 
 export function mpiPair(rs: Uint8Array): Buffer {
-  return Buffer.concat([mpi(rs.subarray(0, rs.length / 2)), mpi(rs.subarray(rs.length / 2))]);
+  return Buffer.concat([encodeMpi(rs.subarray(0, rs.length / 2)), encodeMpi(rs.subarray(rs.length / 2))]);
 }

@@ -15,7 +15,7 @@ export function connectToScanner(scanner: Scanner, connectTls: TlsConnector): So
   socket.setTimeout(scanner.timeoutMs, () =>
     socket.destroy(new Error(`no response for ${scanner.timeoutMs / 1000} s`)),
   );
-  return socket.on('error', () => {}); // The reader gets it.
+  return socket.on('error', () => {}); // The reader reports the error.
 }
 
 /** Resolves once everything is written or the connection has failed, which the reader then reports. */

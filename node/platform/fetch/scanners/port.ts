@@ -88,7 +88,7 @@ export interface ScanCalls {
   testScanners(): Promise<ScannerTest[]>;
 }
 
-/** One message, as the protocols get it. */
+/** One message, as passed to a protocol implementation. */
 export interface ScanRequest {
   readonly body: AsyncIterable<Uint8Array>;
   readonly sizeBytes: number;

@@ -141,7 +141,7 @@ class MonitoredScanner {
     this.#passedAtMs.clear();
     await this.#check();
     const { name, state, problem } = this.status;
-    const weaknesses = this.status.weaknesses.filter((weakness) => weakness !== 'eicar'); // The result says so.
+    const weaknesses = this.status.weaknesses.filter((weakness) => weakness !== 'eicar'); // Reported as `misses`.
     if (state === 'down') return { name, result: 'failed', detail: problem, weaknesses: [] };
     const response = await this.#exchange(eicarMessage());
     if (response.kind === 'failed') return { name, result: 'failed', detail: response.detail, weaknesses };

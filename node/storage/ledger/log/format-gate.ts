@@ -24,13 +24,13 @@ export function createGatedAppend(
     const needed = requiredFormat(batch);
     if (needed > currentFormat) currentFormat = await currentLogFormat(log);
     if (needed > currentFormat) {
-      await raise(needed);
+      await raiseFormat(needed);
       currentFormat = needed;
     }
     return log.append(batch, { expect });
   };
 
-  async function raise(format: number): Promise<void> {
+  async function raiseFormat(format: number): Promise<void> {
     const { members, self } = await view();
     const older = members.filter(({ role, reads }) => role !== 'witness' && reads < format);
     if (older.length > 0) {
@@ -75,10 +75,10 @@ export async function currentLogFormat(log: {
 /** Throws if the log's format is too new for this version. */
 export async function assertLogReadable(log: Parameters<typeof currentLogFormat>[0]): Promise<void> {
   const currentFormat = await currentLogFormat(log);
-  const reads = maxReadableFormat();
-  if (currentFormat <= reads) return;
+  const maxFormat = maxReadableFormat();
+  if (currentFormat <= maxFormat) return;
   throw new Error(
-    `the log holds events of format ${currentFormat}, this version (${VERSION}) reads format ${reads} at most: install the ` +
+    `the log holds events of format ${currentFormat}, this version (${VERSION}) reads format ${maxFormat} at most: install the ` +
       'version that ran here before, or a newer one. Nothing was changed',
   );
 }

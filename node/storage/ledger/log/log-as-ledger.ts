@@ -9,15 +9,15 @@ export function logAsLedger(
 ): Pick<LedgerPort, 'readStream' | 'append' | 'read'> {
   return {
     async readStream(stream) {
-      const all: StoredEvent[] = [];
-      for await (const event of log.readStream(stream)) all.push(event);
-      return all;
+      const events: StoredEvent[] = [];
+      for await (const event of log.readStream(stream)) events.push(event);
+      return events;
     },
     append,
     async read(from, limit) {
-      const all: StoredEvent[] = [];
-      if (limit > 0) for await (const event of log.read(from, from + BigInt(limit) - 1n)) all.push(event);
-      return all;
+      const events: StoredEvent[] = [];
+      if (limit > 0) for await (const event of log.read(from, from + BigInt(limit) - 1n)) events.push(event);
+      return events;
     },
   };
 }

@@ -94,6 +94,7 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
   ),
 ];
 
+/** A key under `authorities.state`: `away` if the private key is offline, `rests` if the CA no longer issues. */
 function authorityState({ revoked, key, issues, purpose }: AuthorityRow): string {
   if (revoked) return 'revoked';
   if (key === 'away') return 'away';

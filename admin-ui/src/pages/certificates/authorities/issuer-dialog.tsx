@@ -44,9 +44,9 @@ const PROTOCOLS: Record<Protocol, { label: string; url: string; isVendor?: true;
   },
 };
 
-const VENDOR_LIMIT = 100;
-const ORDER_FOR = INPUTS.issuers.set.orderFor;
-const WHILE_PENDING = INPUTS.issuers.set.whilePending;
+const DEFAULT_VENDOR_ORDERS_PER_MONTH = 100;
+const ORDER_FOR_CHOICES = INPUTS.issuers.set.orderFor;
+const WHILE_PENDING_CHOICES = INPUTS.issuers.set.whilePending;
 
 interface DialogProps {
   /** Null for a new issuer. */
@@ -71,7 +71,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       caName: row?.caName ?? '',
       challengeUrl: row?.challengeUrl ?? '',
       group: row?.group ?? '',
-      orderFor: (row?.orderFor ?? 'senders') as (typeof ORDER_FOR)[number],
+      orderFor: (row?.orderFor ?? 'senders') as (typeof ORDER_FOR_CHOICES)[number],
       whilePending: row?.whilePending ?? 'internal-ca',
       ordersPerMonth: (row?.ordersPerMonth ?? '') as number | string,
       autoRevoke: row?.autoRevoke ?? false,
@@ -132,7 +132,8 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
           const next = PROTOCOLS[value];
           form.setValues({ protocol: value, password: '', product: '' });
           if (next.isVendor || isVendor) form.setValues({ url: next.isVendor ? next.url : '' });
-          if (next.isVendor && ordersPerMonth === null) form.setValues({ ordersPerMonth: VENDOR_LIMIT });
+          if (next.isVendor && ordersPerMonth === null)
+            form.setValues({ ordersPerMonth: DEFAULT_VENDOR_ORDERS_PER_MONTH });
           if (!row) form.setValues({ autoRevoke: next.settings.length > 0 });
           test.reset();
         }}
@@ -215,7 +216,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
         label={t('issuers.field.orderFor')}
         description={t('issuers.orderForHelp')}
         {...form.field('orderFor')}
-        data={ORDER_FOR.map((value) => ({ value, label: t(`issuers.orderFor.${value}`) }))}
+        data={ORDER_FOR_CHOICES.map((value) => ({ value, label: t(`issuers.orderFor.${value}`) }))}
       />
       <NumberInput
         label={t('issuers.field.ordersPerMonth')}
@@ -227,7 +228,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       <SelectField
         label={t('issuers.field.whilePending')}
         {...form.field('whilePending')}
-        data={WHILE_PENDING.map((value) => ({ value, label: t(`issuers.whilePending.${value}`) }))}
+        data={WHILE_PENDING_CHOICES.map((value) => ({ value, label: t(`issuers.whilePending.${value}`) }))}
       />
       <Switch
         label={t('issuers.field.autoRevoke')}

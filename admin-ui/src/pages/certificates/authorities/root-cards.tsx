@@ -24,6 +24,7 @@ type KeyAction = 'save' | 'remove' | 'lend';
 /** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
 export function RootKeyCard({ keyLocation }: { keyLocation: 'here' | 'away' }) {
   const { t } = useTranslation();
+  const isKeyOnline = keyLocation === 'here';
   const redirectForApproval = useApprovalRedirect();
   const [action, setAction] = useState<KeyAction | null>(null);
   const form = useForm({ password: '' });
@@ -42,7 +43,7 @@ export function RootKeyCard({ keyLocation }: { keyLocation: 'here' | 'away' }) {
     <Surface title={t('authorities.key.title')}>
       <BodyText mb="md">{t(`authorities.key.${keyLocation}`)}</BodyText>
       <Group>
-        {keyLocation === 'here' ? (
+        {isKeyOnline ? (
           <>
             <SecondaryButton onClick={() => setAction('save')}>
               {t('authorities.key.save.action')}

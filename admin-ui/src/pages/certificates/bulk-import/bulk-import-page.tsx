@@ -60,7 +60,7 @@ export function BulkImportPage() {
   const confirm = form.onSubmit(() => {
     if (job.request) job.start({ ...job.request, reason: reason.trim(), isPreview: false });
   });
-  const listField = (name: 'passwords' | 'domains') => (
+  const renderFileField = (name: 'passwords' | 'domains') => (
     <FileInput
       label={t(`importMany.${name}`)}
       description={t(`importMany.${name}Help`)}
@@ -69,7 +69,7 @@ export function BulkImportPage() {
       clearButtonProps={{ 'aria-label': t('importMany.clear') }}
     />
   );
-  const passwordField = (name: 'password' | 'zipPassword') => (
+  const renderPasswordField = (name: 'password' | 'zipPassword') => (
     <PasswordInput
       label={t(`importMany.${name}`)}
       description={t(`importMany.${name}Help`)}
@@ -77,7 +77,7 @@ export function BulkImportPage() {
       autoComplete="off"
     />
   );
-  const previewed = job.request?.content ?? 'keys';
+  const previewedContent = job.request?.content ?? 'keys';
   const isPreview = job.request?.isPreview === true;
   return (
     <>
@@ -98,12 +98,12 @@ export function BulkImportPage() {
           />
           <BodyText>{t(`importMany.lead.${content}`)}</BodyText>
           <FileInput label={t('importMany.file')} {...form.field('file')} required />
-          {content === 'domain-keys' && listField('domains')}
+          {content === 'domain-keys' && renderFileField('domains')}
           {content !== 'pdf-passwords' && (
             <>
-              {content !== 'trusted-cas' && passwordField('password')}
-              {content !== 'trusted-cas' && listField('passwords')}
-              {passwordField('zipPassword')}
+              {content !== 'trusted-cas' && renderPasswordField('password')}
+              {content !== 'trusted-cas' && renderFileField('passwords')}
+              {renderPasswordField('zipPassword')}
             </>
           )}
           <Group>
@@ -126,11 +126,13 @@ export function BulkImportPage() {
             job.state.counts.new + job.state.counts['already-known'] > 0 && (
               <StackForm onSubmit={confirm} maw={560} p="md">
                 <Notice tone="warn">
-                  {t(previewed === 'keys' ? 'import.compare' : `importMany.warning.${previewed}`)}
+                  {t(
+                    previewedContent === 'keys' ? 'import.compare' : `importMany.warning.${previewedContent}`,
+                  )}
                 </Notice>
                 <TextInput
-                  label={t(previewed === 'keys' ? 'import.reason' : 'reason.label')}
-                  required={previewed !== 'keys'}
+                  label={t(previewedContent === 'keys' ? 'import.reason' : 'reason.label')}
+                  required={previewedContent !== 'keys'}
                   {...form.field('reason')}
                   {...INPUTS.imports.start.reason}
                 />
@@ -303,7 +305,7 @@ function useImportJob() {
         fileName: file.name,
         passwordsBase64,
         domainsBase64,
-        look: isPreview,
+        look: isPreview, // The API's name for a dry run.
       };
       await withRetries(() => api.imports.start.mutate(request));
       setId(jobId);

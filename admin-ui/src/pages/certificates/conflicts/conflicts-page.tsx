@@ -24,6 +24,7 @@ import { OtherPendingNotices } from '../trust-notices.tsx';
 import { UndecidedCard } from '../trusted/undecided-card.tsx';
 import { useMayChange } from '../use-may-change.ts';
 
+// In a `Conflict`, `came` is the newly received key.
 interface PendingDecision {
   readonly conflict: Conflict;
   readonly decision: Decision;

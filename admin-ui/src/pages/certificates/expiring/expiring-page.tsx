@@ -36,7 +36,7 @@ export function ExpiringPage() {
     placeholder: t('ending.placeholder'),
     pageQuery: (request: object) =>
       trpc.certificates.endings.queryOptions({ ...request, days: Number(days), whose: owner, renewal }),
-    rowKey: ({ what, id, name, endsAtMs }: ExpiringRow) => `${what} ${id} ${name} ${endsAtMs}`,
+    rowKey: ({ what: kind, id, name, endsAtMs }: ExpiringRow) => `${kind} ${id} ${name} ${endsAtMs}`,
     empty: <EmptyList icon={IconCalendarCheck} topic="ending.none" />,
   });
   const columns: Column<ExpiringRow>[] = [
@@ -112,5 +112,5 @@ export function ExpiringPage() {
   );
 }
 
-const adviceKey = ({ what, isImported }: ExpiringRow): string =>
-  isImported ? 'ending.extend' : `ending.what.${what}.next`;
+const adviceKey = ({ what: kind, isImported }: ExpiringRow): string =>
+  isImported ? 'ending.extend' : `ending.what.${kind}.next`;

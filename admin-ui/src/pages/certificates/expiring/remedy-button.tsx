@@ -1,4 +1,4 @@
-/** The button that deals with an expiring item: it renews the item, imports a successor or leads to the right page. */
+/** The action for an expiring item: renew it, import a replacement, or open the page that manages it. */
 
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -20,17 +20,17 @@ const PAGES = {
 export function RemedyButton({ row, onImport }: { row: ExpiringRow; onImport(): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { what, id, name, isImported } = row;
+  const { what: kind, id, name, isImported } = row;
   const labelProps = (label: string) => ({
     children: t(`ending.${label}`),
     'aria-label': `${t(`ending.${label}`)}: ${name}`,
   });
-  if (what in PAGES) {
-    const { to, requires, label } = PAGES[what as keyof typeof PAGES];
+  if (kind in PAGES) {
+    const { to, requires, label } = PAGES[kind as keyof typeof PAGES];
     return can(requires) && <ButtonLink variant="default" size="compact-sm" to={to} {...labelProps(label)} />;
   }
-  const isOpenPgp = what === 'own-openpgp' && !isImported;
-  if (what !== 'own-certificate' && !isOpenPgp)
+  const isOpenPgp = kind === 'own-openpgp' && !isImported;
+  if (kind !== 'own-certificate' && !isOpenPgp)
     return can('certificates.import') && <RowButton onClick={onImport} {...labelProps('importOne')} />;
   if (!can(isOpenPgp ? 'certificates.renewKey' : 'certificates.createKeys')) return null;
   return (

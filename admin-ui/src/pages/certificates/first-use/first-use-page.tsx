@@ -22,7 +22,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { CertificateState, getCertificateState } from '../list/certificate-state.tsx';
 
-const ALL = '*';
+const ALL_DOMAINS = '*';
 const CHOICES = { on: true, off: false, default: null } as const;
 
 interface Setting {
@@ -36,7 +36,7 @@ export function FirstUsePage() {
   const canEdit = useCan()('certificates.chooseFirstUse');
   const [editing, setEditing] = useState<Setting | null>(null);
   const query = useQuery(trpc.certificates.firstUse.queryOptions());
-  const domainLabel = ({ domain }: Setting): string => (domain === ALL ? t('firstUse.all') : domain);
+  const domainLabel = ({ domain }: Setting): string => (domain === ALL_DOMAINS ? t('firstUse.all') : domain);
   const stateLabel = ({ enabled }: Setting): string => t(enabled ? 'firstUse.on' : 'firstUse.off');
   return (
     <>
@@ -63,7 +63,7 @@ export function FirstUsePage() {
                   label: t('firstUse.domain'),
                   value: domainLabel,
                   render: (row) =>
-                    row.domain === ALL ? domainLabel(row) : <DomainLink domain={row.domain} />,
+                    row.domain === ALL_DOMAINS ? domainLabel(row) : <DomainLink domain={row.domain} />,
                 },
                 badgeColumn(t('list.state'), stateLabel, ({ enabled }) => (enabled ? 'calm' : 'none')),
               ]}
@@ -119,7 +119,7 @@ function SettingDialog({ setting, name, onClose }: { setting: Setting; name: str
     choice: (setting.enabled ? 'on' : 'off') as keyof typeof CHOICES,
   });
   const domain = form.values.domain.trim();
-  const isListedDomain = setting.domain !== ALL && setting.domain !== '';
+  const isListedDomain = setting.domain !== ALL_DOMAINS && setting.domain !== '';
   const choices = isListedDomain ? (['on', 'off', 'default'] as const) : (['on', 'off'] as const);
   return (
     <ReasonDialog

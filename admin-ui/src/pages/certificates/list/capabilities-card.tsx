@@ -27,7 +27,7 @@ const PROFILES: readonly Profile[] = [
 
 const BY_RULES = 'rules';
 const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
-const HEADERS = [BY_RULES, 'hidden'] as const;
+const HEADER_MODES = [BY_RULES, 'hidden'] as const;
 
 export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capabilities }) {
   const { t } = useTranslation();
@@ -66,7 +66,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
     target: address,
     profile: capabilities.profile as Profile,
     signForm: (current.signForm ?? BY_RULES) as (typeof SIGN_FORMS)[number],
-    headers: (current.headers ?? BY_RULES) as (typeof HEADERS)[number],
+    headers: (current.headers ?? BY_RULES) as (typeof HEADER_MODES)[number],
   });
   const { target, profile, signForm, headers } = form.values;
   return (
@@ -106,7 +106,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
       <SelectField
         label={t('abilities.headers')}
         {...form.field('headers')}
-        data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
+        data={HEADER_MODES.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
     </ReasonButton>
   );

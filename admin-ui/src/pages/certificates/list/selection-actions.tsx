@@ -17,7 +17,7 @@ interface SelectionProps {
   onDone(): void;
 }
 
-const FILES = [
+const EXPORT_FILES = [
   { technology: 'smime', format: 'pem', fileName: 'certificates.pem' },
   { technology: 'openpgp', format: 'openpgp-armored', fileName: 'openpgp-keys.asc' },
 ] as const;
@@ -25,7 +25,7 @@ const FILES = [
 /** Saves the public parts, in one file for each technology. Nothing is saved unless all of them could be fetched. */
 async function exportRows(rows: readonly CertificateRow[]): Promise<void> {
   const files = await Promise.all(
-    FILES.map(async ({ technology, format, fileName }) => {
+    EXPORT_FILES.map(async ({ technology, format, fileName }) => {
       const ids = rows.filter((row) => row.technology === technology).map(({ id }) => id);
       return {
         fileName,

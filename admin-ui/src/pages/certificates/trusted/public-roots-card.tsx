@@ -54,7 +54,7 @@ const canChangeTrust = ({ state }: Root, trust: (typeof DECISIONS)[number]): boo
   state !== trust && ['pending', 'trusted', 'distrusted'].includes(state);
 
 /** Roots that need a decision come first, then the exceptions. */
-const ORDER: readonly Root['state'][] = ['pending', 'distrusted', 'trusted', 'off', 'expired'];
+const STATE_ORDER: readonly Root['state'][] = ['pending', 'distrusted', 'trusted', 'off', 'expired'];
 
 export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; store: PublicRootStore }) {
   const { t } = useTranslation();
@@ -69,7 +69,7 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
   const SwitchButton = enabled ? SecondaryButton : Button;
   const rows = roots.toSorted(
     (a, b) =>
-      ORDER.indexOf(a.state) - ORDER.indexOf(b.state) ||
+      STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state) ||
       shortName(a.subject).localeCompare(shortName(b.subject)),
   );
   return (

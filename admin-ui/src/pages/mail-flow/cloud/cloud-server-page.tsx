@@ -93,12 +93,12 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
   const can = useCan();
   const navigate = useNavigate();
   const isExchange = settings.kind === 'exchange-online';
-  const file = `.\\sealgate-${name}-undo.ps1`;
+  const scriptPath = `.\\sealgate-${name}-undo.ps1`;
   if (!can('cloud.remove')) return null;
   return (
     <Card title={t('cloud.end.title')} align="flex-start">
       <BodyText>{t(`cloud.end.${settings.kind}`)}</BodyText>
-      {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
+      {isExchange && <Commands lines={[scriptPath, `${scriptPath} -Finish`]} />}
       <Group gap="sm">
         {isExchange && <ScriptButton name={name} script="undo" disabled={guide.certificateName === null} />}
         <ReasonButton

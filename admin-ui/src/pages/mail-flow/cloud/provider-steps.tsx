@@ -29,7 +29,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { supportRequest, certificateName, sharedTlsName, gatewayHosts } = guide;
-  const file = `.\\sealgate-${name}-connect.ps1`;
+  const scriptPath = `.\\sealgate-${name}-connect.ps1`;
   return (
     <CloudStep
       number={number}
@@ -49,10 +49,10 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
       <Commands
         lines={[
           'Set-ExecutionPolicy -Scope Process RemoteSigned',
-          `Unblock-File ${file}`,
+          `Unblock-File ${scriptPath}`,
           'Connect-ExchangeOnline',
-          `${file} -WhatIf`,
-          file,
+          `${scriptPath} -WhatIf`,
+          scriptPath,
         ]}
       />
       {supportRequest && (

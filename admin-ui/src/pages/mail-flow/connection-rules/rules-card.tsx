@@ -46,7 +46,8 @@ async function saveRules(
   version: number,
   t: TFunction,
 ): Promise<void> {
-  const result = await api.door.setRules // legacy name
+  // `door` is the API's name for the connection rules.
+  const result = await api.door.setRules
     .mutate({ source: JSON.stringify(rows), version, anyway: isConfirmed, reason })
     .finally(() => invalidate(trpc.door.state));
   if (result.done) return toast(t('record.saved'));
@@ -153,7 +154,7 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });
-  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' })); // legacy name
+  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
   const result = check.data;
   const canSave =
     result !== undefined &&
@@ -168,8 +169,8 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
       action={t('record.save')}
       blocked={!canSave}
       onClose={onClose}
-      onConfirm={
-        (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
+      onConfirm={(reason) =>
+        api.door.setRules.mutate({ source, version: state.version, anyway: true, reason })
       }
       invalidates={[trpc.door.state]}
     >
@@ -243,7 +244,7 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ['hopsForbidden', received.forbidden],
     ['without', rule.without],
   ] as const;
-  const effects = [
+  return [
     rule.tls && t('connectionRules.says.tls'),
     ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: joinList(list) })),
     received.most !== undefined && t('connectionRules.says.hops', { count: received.most }),
@@ -256,5 +257,4 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ),
     rule.xclient && t(`connectionRules.xclient.${rule.xclient}`),
   ].filter((part) => typeof part === 'string');
-  return effects;
 }

@@ -42,9 +42,9 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
     oldForHours: 0 as number | string,
     certificate: '',
     host: '',
-    proof: credentials[0]?.value ?? '',
+    credential: credentials[0]?.value ?? '',
   });
-  const { oldForHours, certificate, host, proof: credential } = form.values;
+  const { oldForHours, certificate, host, credential } = form.values;
   const run = async (reason: string): Promise<void> => {
     if (action === 'password') {
       const created = await api.devices.newPassword.mutate({
@@ -102,7 +102,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
         />
       )}
       {action === 'distrust' && (
-        <SelectField label={t('devices.field.proof')} data={credentials} {...form.field('proof')} />
+        <SelectField label={t('devices.field.proof')} data={credentials} {...form.field('credential')} />
       )}
       {action === 'trust' && (
         <>

@@ -59,7 +59,7 @@ export function DevicesPage() {
     <>
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={addButton} />
       <QueryResult query={query}>
-        {({ devices, door: listener /* legacy name */, refused: rejected }) => (
+        {({ devices, door: listener, refused: rejected }) => (
           <>
             {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <DataTable
@@ -74,7 +74,7 @@ export function DevicesPage() {
             {listener && (
               <Hint>{t('devices.door', { host: listener.host, ports: formatPorts(listener) })}</Hint>
             )}
-            {rejected.length > 0 && <RejectedAttempts refused={rejected} />}
+            {rejected.length > 0 && <RejectedAttempts attempts={rejected} />}
           </>
         )}
       </QueryResult>
@@ -91,14 +91,14 @@ const formatPorts = ({ port, tlsPort }: NonNullable<DevicesState['door']>): stri
     ', ',
   );
 
-function RejectedAttempts({ refused: rejected }: Pick<DevicesState, 'refused'>) {
+function RejectedAttempts({ attempts }: { attempts: DevicesState['refused'] }) {
   const { t } = useTranslation();
   return (
     <DataTable
       name={t('devices.refused')}
       title={t('devices.refused')}
-      rows={rejected}
-      rowKey={({ peer, device, why }) => `${peer} ${device} ${why}`}
+      rows={attempts}
+      rowKey={({ peer, device, why: reason }) => `${peer} ${device} ${reason}`}
       columns={[
         { label: t('list.time'), value: (row) => row.atMs, isTime: true },
         { label: t('list.address'), value: (row) => row.peer },

@@ -110,7 +110,7 @@ function Domains({ domains, onAction }: Pick<DkimState, 'domains'> & Pick<Domain
 
 interface DomainCardProps {
   readonly row: DkimState['domains'][number];
-  onAction(step: DkimAction): void;
+  onAction(action: DkimAction): void;
 }
 
 /** The DKIM keys of one mail domain: which of them sign, and their DNS records. */
@@ -165,7 +165,7 @@ interface DkimAction {
 interface DkimKeysItemProps {
   readonly keys: DkimKeyPair;
   readonly domain: string;
-  onAction(step: DkimAction): void;
+  onAction(action: DkimAction): void;
 }
 
 /** A pair of DKIM keys: its status, its DNS records and whether they are published. */

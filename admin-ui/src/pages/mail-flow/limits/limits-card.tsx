@@ -31,12 +31,10 @@ export function LimitsCard({ title, fields, record, note, canEdit, getSource, on
     if (field.kind === 'choice') return t(`limits.choice.${fieldId(field)}.${value}`);
     if (field.kind === 'switch') return t(value ? 'settings.on' : 'settings.off');
     if (field.kind === 'lines') return [value].flat().join(', ');
-    const format = (amount: number): string =>
-      field.unit === 'megabytes'
-        ? formatBytes(amount)
-        : field.unit
-          ? formatDuration(amount * 1000)
-          : formatNumber(amount);
+    const format = (amount: number): string => {
+      if (field.unit === 'megabytes') return formatBytes(amount);
+      return field.unit ? formatDuration(amount * 1000) : formatNumber(amount);
+    };
     return [value as number].flat().map(format).join(', ');
   }
 

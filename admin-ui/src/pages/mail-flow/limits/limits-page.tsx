@@ -27,7 +27,7 @@ import {
 } from '#ui/pages/system/settings/settings-change.tsx';
 import { LimitsCard } from './limits-card.tsx';
 
-const INCOMING: readonly Field[] = [
+const INCOMING_FIELDS: readonly Field[] = [
   // The connection policy overrides these settings, under their names within `receive`.
   ...settingFields('receiving').map((field) => ({ ...field, path: field.path.replace('receive.', '') })),
   ...['peerName', 'heloName', 'senderDomain', 'recipientDomain'].map(
@@ -41,9 +41,9 @@ const INCOMING: readonly Field[] = [
   { path: 'sessionLog', kind: 'choice', choices: ['none', 'sessions', 'commands'], isWide: true },
 ];
 
-const OUTGOING = settingFields('delivery');
+const OUTGOING_FIELDS = settingFields('delivery');
 
-const PROVIDERS = 'send.providers';
+const PROVIDERS_SETTING = 'send.providers';
 const PROVIDER_FIELDS: readonly Field[] = [
   { path: 'mx', kind: 'list', required: true, syntax: 'domain', isWide: true },
   { path: 'connectionsMax', kind: 'number' },
@@ -65,13 +65,13 @@ export function LimitsPage() {
 function IncomingLimits() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(trpc.door.state.queryOptions()); // legacy name
+  const query = useQuery(trpc.door.state.queryOptions()); // `door` is the API's name for the connection policy.
 
   async function save(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<void> {
     if (paths.length === 0) return;
     const keys = paths.map((path) => path.replace(/\..*/, ''));
     const limits = Object.fromEntries(keys.map((key) => [key, edited[key] ?? null]));
-    await api.door.setLimits.mutate({ limits, reason }); // legacy name
+    await api.door.setLimits.mutate({ limits, reason });
     toast(t('record.saved'));
     await invalidate(trpc.door.state);
   }
@@ -81,7 +81,7 @@ function IncomingLimits() {
       {({ limits }) => (
         <LimitsCard
           title={t('limits.incoming')}
-          fields={INCOMING}
+          fields={INCOMING_FIELDS}
           record={Object.fromEntries(limits.map(({ name, value }) => [name, value]))}
           note={<Hint>{t('limits.incomingNote')}</Hint>}
           canEdit={() => can('door.setLimits')}
@@ -103,23 +103,23 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
   const scopeName = useScopeName();
-  const names = OUTGOING.map(({ path }) => path);
+  const names = OUTGOING_FIELDS.map(({ path }) => path);
   const providers: RecordList<Provider> = {
     topic: 'providers',
-    rows: settingValue<Provider[]>(state, PROVIDERS) ?? [],
+    rows: settingValue<Provider[]>(state, PROVIDERS_SETTING) ?? [],
     fields: PROVIDER_FIELDS,
     blank: {},
-    canEdit: form.canEdit(PROVIDERS),
+    canEdit: form.canEdit(PROVIDERS_SETTING),
     getLabel: ({ mx }) => mx.join(', '),
-    notes: () => <SaveNote state={state} names={[PROVIDERS]} />,
-    save: ({ rows, reason }) => form.save({ [PROVIDERS]: rows }, reason),
+    notes: () => <SaveNote state={state} names={[PROVIDERS_SETTING]} />,
+    save: ({ rows, reason }) => form.save({ [PROVIDERS_SETTING]: rows }, reason),
   };
   return (
     <>
-      <SourceNotice state={state} names={[...names, PROVIDERS]} />
+      <SourceNotice state={state} names={[...names, PROVIDERS_SETTING]} />
       <LimitsCard
         title={t('limits.outgoing')}
-        fields={OUTGOING}
+        fields={OUTGOING_FIELDS}
         record={settingsRecord(state, names)}
         note={<SaveNote state={state} names={names} />}
         canEdit={({ path }) => form.canEdit(path)}

@@ -18,8 +18,8 @@ import {
 } from '#ui/pages/system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 
-const LISTENERS = 'receive.listeners';
-const SUBMISSION = 'receive.submission';
+const LISTENERS_SETTING = 'receive.listeners';
+const SUBMISSION_SETTING = 'receive.submission';
 const LOOPBACK = '127.0.0.1';
 
 type Listener = {
@@ -30,16 +30,16 @@ type Listener = {
   readonly peers?: string | readonly string[];
 };
 
-const PEERS: Field = { path: 'peers', kind: 'list', syntax: 'range', isWide: true };
-const PROXIES: Field = { ...PEERS, path: 'proxyProtocol', isAdvanced: true };
+const PEERS_FIELD: Field = { path: 'peers', kind: 'list', syntax: 'range', isWide: true };
+const PROXIES_FIELD: Field = { ...PEERS_FIELD, path: 'proxyProtocol', isAdvanced: true };
 
 const FIELDS: readonly Field[] = [
   { path: 'name', kind: 'text', required: true },
   { path: 'zone', kind: 'choice', choices: ['outside', 'inside'] },
   { path: 'address', kind: 'text', syntax: 'address' },
   { path: 'port', kind: 'number', required: true, max: 65_535 },
-  PEERS,
-  PROXIES,
+  PEERS_FIELD,
+  PROXIES_FIELD,
   { path: 'organisation', kind: 'text', isAdvanced: true, isWide: true },
 ];
 
@@ -47,8 +47,8 @@ const SUBMISSION_FIELDS: readonly Field[] = [
   { path: 'address', kind: 'text', syntax: 'address', fallback: '0.0.0.0', isWide: true },
   { path: 'port', kind: 'number', fallback: 587, emptyAs: 'none', max: 65_535 },
   { path: 'tlsPort', kind: 'number', fallback: 465, emptyAs: 'none', max: 65_535 },
-  PEERS,
-  PROXIES,
+  PEERS_FIELD,
+  PROXIES_FIELD,
 ];
 
 export function ListenersPage() {
@@ -59,7 +59,7 @@ export function ListenersPage() {
       <WithSettings>
         {(state) => (
           <>
-            <SourceNotice state={state} names={[LISTENERS, SUBMISSION]} />
+            <SourceNotice state={state} names={[LISTENERS_SETTING, SUBMISSION_SETTING]} />
             <Listeners state={state} />
             <SubmissionCard state={state} />
           </>
@@ -79,10 +79,10 @@ function Listeners({ state }: { state: SettingsState }) {
   const bindAddress = ({ name, address }: Listener): string => address ?? ownAddresses[name] ?? LOOPBACK;
   const list: RecordList<Listener> = {
     topic: 'listeners',
-    rows: settingValue<Listener[]>(state, LISTENERS) ?? [],
+    rows: settingValue<Listener[]>(state, LISTENERS_SETTING) ?? [],
     fields: FIELDS,
     blank: { zone: 'outside', address: '0.0.0.0' },
-    canEdit: form.canEdit(LISTENERS),
+    canEdit: form.canEdit(LISTENERS_SETTING),
     getLabel: ({ name }) => name,
     problems(row, others) {
       const address = bindAddress(row);
@@ -100,14 +100,14 @@ function Listeners({ state }: { state: SettingsState }) {
         peers: row.zone === 'inside' && !isLocal && acceptsAnyClient && t('listeners.openRelay'),
       };
     },
-    notes: () => <SaveNote state={state} names={[LISTENERS]} />,
-    save: ({ rows, reason }) => form.save({ [LISTENERS]: rows }, reason),
+    notes: () => <SaveNote state={state} names={[LISTENERS_SETTING]} />,
+    save: ({ rows, reason }) => form.save({ [LISTENERS_SETTING]: rows }, reason),
   };
   const zoneLabel = ({ zone }: Listener): string => t(`listeners.choice.zone.${zone}`);
   return (
     <RecordTable
       list={list}
-      aside={<YamlLink name={LISTENERS} />}
+      aside={<YamlLink name={LISTENERS_SETTING} />}
       columns={[
         { label: t('listeners.field.name'), value: list.getLabel },
         {
@@ -133,16 +133,16 @@ function SubmissionCard({ state }: { state: SettingsState }) {
   const form = useSettingsForm(state);
   // The form as it was when the dialog opened, so that saving fails if someone else has changed the settings since.
   const [editing, setEditing] = useState<typeof form | null>(null);
-  const record = settingValue<ConfigRecord>(state, SUBMISSION);
+  const record = settingValue<ConfigRecord>(state, SUBMISSION_SETTING);
   const { address, port, tlsPort } = toFieldTexts(SUBMISSION_FIELDS, record ?? {});
   const ports = [port && `${port} (STARTTLS)`, tlsPort && `${tlsPort} (TLS)`].filter(Boolean).join(', ');
-  const note = <SaveNote state={state} names={[SUBMISSION]} />;
+  const note = <SaveNote state={state} names={[SUBMISSION_SETTING]} />;
   return (
     <Card title={t('submission.title')}>
       <BodyText>
         {record ? t('submission.on', { address: address || '0.0.0.0', ports }) : t('submission.off')}
       </BodyText>
-      {form.canEdit(SUBMISSION) && (
+      {form.canEdit(SUBMISSION_SETTING) && (
         <Group gap="xs">
           <SecondaryButton onClick={() => setEditing(form)}>
             {t(record ? 'submission.edit' : 'submission.enable')}
@@ -154,7 +154,7 @@ function SubmissionCard({ state }: { state: SettingsState }) {
               explanation={t('submission.disableText')}
               dangerous
               needsReason={false}
-              onConfirm={(reason) => form.save({ [SUBMISSION]: undefined }, reason)}
+              onConfirm={(reason) => form.save({ [SUBMISSION_SETTING]: undefined }, reason)}
             >
               {note}
             </ReasonButton>
@@ -168,8 +168,8 @@ function SubmissionCard({ state }: { state: SettingsState }) {
           fields={SUBMISSION_FIELDS}
           record={record ?? {}}
           problems={(_, texts) => ({ port: texts.port === texts.tlsPort && t('submission.ports') })}
-          errorPathPrefix={() => SUBMISSION}
-          onSave={(edited, reason) => editing.save({ [SUBMISSION]: edited }, reason)}
+          errorPathPrefix={() => SUBMISSION_SETTING}
+          onSave={(edited, reason) => editing.save({ [SUBMISSION_SETTING]: edited }, reason)}
           onClose={() => setEditing(null)}
         >
           {() => note}

@@ -42,12 +42,12 @@ export const shadows = (earlier: Route, route: Route): boolean =>
   );
 
 /** The first route that takes any of the mail that `route` matches. */
-export const firstOverlapping = (route: Route, others: readonly Route[]): Route | undefined =>
+export const findOverlappingRoute = (route: Route, others: readonly Route[]): Route | undefined =>
   others.find((other) => domainPatterns(route).some((domain) => shadows(other, { ...route, domain })));
 
 /** Places a route after more specific routes and before more general ones. */
-export function routePosition(route: Route, others: readonly Route[]): number {
-  const general = firstOverlapping(route, others);
+export function findRoutePosition(route: Route, others: readonly Route[]): number {
+  const general = findOverlappingRoute(route, others);
   return general ? others.indexOf(general) : others.length;
 }
 

@@ -11,7 +11,14 @@ import { BodyText, Hint, ItemTitle } from '#ui/components/text.tsx';
 import { SourceNotice, settingValue, YamlLink } from '#ui/pages/system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { isSmartHost, type Route } from './route.ts';
-import { formatRouteServer, formatRouteTls, Recipients, ROUTES, TlsBadge, useRoutes } from './use-routes.tsx';
+import {
+  formatRouteServer,
+  formatRouteTls,
+  Recipients,
+  ROUTES_SETTING,
+  TlsBadge,
+  useRoutes,
+} from './use-routes.tsx';
 
 export function RoutesPage() {
   const { t } = useTranslation();
@@ -51,12 +58,12 @@ function Routes({ state }: { state: SettingsState }) {
   return (
     <>
       {settingValue(state, 'tryOut') === true && <Notice tone="warn">{t('routes.demo')}</Notice>}
-      <SourceNotice state={state} names={[ROUTES]} />
+      <SourceNotice state={state} names={[ROUTES_SETTING]} />
       <SmartHostCard routes={list} />
       <RecordTable
         list={list}
         rows={list.rows.filter(({ name }) => name === undefined)}
-        aside={<YamlLink name={ROUTES} />}
+        aside={<YamlLink name={ROUTES_SETTING} />}
         columns={[
           {
             label: t('routes.field.domain'),

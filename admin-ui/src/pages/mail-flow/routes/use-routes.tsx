@@ -10,9 +10,16 @@ import { toast } from '#ui/components/toast.tsx';
 import { SaveNote, settingValue, useSettingsForm } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 import { hostAndPort } from './host-and-port.ts';
-import { isSmartHost, passwordTarget, RECIPIENT_MX, type Route, routePosition, shadows } from './route.ts';
+import {
+  findRoutePosition,
+  isSmartHost,
+  passwordTarget,
+  RECIPIENT_MX,
+  type Route,
+  shadows,
+} from './route.ts';
 
-export const ROUTES = 'send.routes';
+export const ROUTES_SETTING = 'send.routes';
 
 const FIELDS: readonly Field[] = [
   { path: 'domain', kind: 'text', required: true, isWide: true },
@@ -78,13 +85,13 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
   const credentials = settingValue<Route[]>(state, 'send.credentials') ?? [];
   return {
     topic: 'routes',
-    rows: settingValue<Route[]>(state, ROUTES) ?? [],
+    rows: settingValue<Route[]>(state, ROUTES_SETTING) ?? [],
     fields: FIELDS,
     blank: {},
-    canEdit: form.canEdit(ROUTES),
+    canEdit: form.canEdit(ROUTES_SETTING),
     isOrdered: true,
     getLabel: (route) => (isSmartHost(route) ? t('routes.allOthers') : (route.name ?? route.domain ?? '')),
-    findPosition: routePosition,
+    findPosition: findRoutePosition,
     problems(route, others, { password }, previous) {
       const hasPassword = [...(previous ? [previous] : []), ...credentials].some((existing) =>
         hasSameTarget(existing, route),
@@ -105,7 +112,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
     notes: (route) => (
       <>
         {route?.user && route.tls === 'none' && <Notice tone="warn">{t('routes.plainPassword')}</Notice>}
-        <SaveNote state={state} names={[ROUTES]} />
+        <SaveNote state={state} names={[ROUTES_SETTING]} />
       </>
     ),
     async save({ rows, reason, edited }) {
@@ -124,7 +131,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
       const routes = rows.map((route) =>
         shouldDropPasswordFile(route) ? withValue(route, 'passwordFile', undefined) : route,
       );
-      await form.save({ [ROUTES]: routes }, reason);
+      await form.save({ [ROUTES_SETTING]: routes }, reason);
     },
   };
 }

@@ -22,7 +22,7 @@ import {
 } from '#ui/pages/system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 
-const SCANNERS = 'scan.scanners';
+const SCANNERS_SETTING = 'scan.scanners';
 const REFRESH_MS = 5000;
 
 type Scanner = {
@@ -65,10 +65,10 @@ function ScannerSettings({ state }: { state: SettingsState }) {
   const formatServer = ({ server, socket }: Scanner): string => server ?? socket ?? t('scanners.localSocket');
   const list: RecordList<Scanner> = {
     topic: 'scanners',
-    rows: settingValue<Scanner[]>(state, SCANNERS) ?? [],
+    rows: settingValue<Scanner[]>(state, SCANNERS_SETTING) ?? [],
     fields: FIELDS,
     blank: { type: 'clamd' },
-    canEdit: form.canEdit(SCANNERS),
+    canEdit: form.canEdit(SCANNERS_SETTING),
     isOrdered: true,
     getLabel: (row) => `${row.type} ${formatServer(row)}`,
     problems: (row, others) => ({
@@ -79,17 +79,17 @@ function ScannerSettings({ state }: { state: SettingsState }) {
     notes: (row) => (
       <>
         {row?.server && <Notice tone="warn">{t('scanners.plaintext')}</Notice>}
-        <SaveNote state={state} names={[SCANNERS]} />
+        <SaveNote state={state} names={[SCANNERS_SETTING]} />
       </>
     ),
-    save: ({ rows, reason }) => form.save({ [SCANNERS]: rows }, reason),
+    save: ({ rows, reason }) => form.save({ [SCANNERS_SETTING]: rows }, reason),
   };
   return (
     <>
-      <SourceNotice state={state} names={[SCANNERS]} />
+      <SourceNotice state={state} names={[SCANNERS_SETTING]} />
       <RecordTable
         list={list}
-        aside={<YamlLink name={SCANNERS} />}
+        aside={<YamlLink name={SCANNERS_SETTING} />}
         columns={[
           { label: t('scanners.field.type'), value: ({ type }) => t(`scanners.choice.type.${type}`) },
           { label: t('scanners.field.server'), value: formatServer },

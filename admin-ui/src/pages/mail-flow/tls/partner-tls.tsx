@@ -5,12 +5,12 @@ import type { Field } from '#ui/components/record.ts';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { SourceNotice } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
-import { firstOverlapping, RECIPIENT_MX, type Route } from '../routes/route.ts';
+import { findOverlappingRoute, RECIPIENT_MX, type Route } from '../routes/route.ts';
 import {
   formatRouteServer,
   formatRouteTls,
   Recipients,
-  ROUTES,
+  ROUTES_SETTING,
   TlsBadge,
   useRoutes,
 } from '../routes/use-routes.tsx';
@@ -38,7 +38,7 @@ export function PartnerTls({ state }: { state: SettingsState }) {
     blank: { host: RECIPIENT_MX, tls: 'verified' },
     isOrdered: false,
     notes(route) {
-      const bypassed = route?.domain && firstOverlapping(route, routes.rows);
+      const bypassed = route?.domain && findOverlappingRoute(route, routes.rows);
       return (
         <>
           {bypassed && !isDirect(bypassed) && (
@@ -53,7 +53,7 @@ export function PartnerTls({ state }: { state: SettingsState }) {
   };
   return (
     <>
-      <SourceNotice state={state} names={[ROUTES]} />
+      <SourceNotice state={state} names={[ROUTES_SETTING]} />
       <RecordTable
         list={list}
         rows={list.rows.filter((route) => isDirect(route) && route.name === undefined)}

@@ -19,24 +19,24 @@ import {
 import { settingFields } from '#ui/pages/system/settings/setting-texts.ts';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 
-const EXCLUDED = 'send.tlsExcludedDomains';
-const FALLBACK = 'send.tlsFallbackAfterMs';
+const EXCLUDED_DOMAINS_SETTING = 'send.tlsExcludedDomains';
+const FALLBACK_DELAY_SETTING = 'send.tlsFallbackAfterMs';
 const FIELDS = settingFields('tlsMethod').map((field) => ({ ...field, isWide: true }));
-const NAMES = FIELDS.map(({ path }) => path);
+const SETTING_NAMES = FIELDS.map(({ path }) => path);
 const EXAMPLES_SHOWN = 4;
 
 export function TlsMethod({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
   const [snapshot, setSnapshot] = useState<ConfigRecord | null>(null);
-  const excluded = settingValue<string[]>(state, EXCLUDED) ?? [];
+  const excluded = settingValue<string[]>(state, EXCLUDED_DOMAINS_SETTING) ?? [];
   const examples = [
     ...excluded.slice(0, EXAMPLES_SHOWN),
     ...(excluded.length > EXAMPLES_SHOWN ? ['…'] : []),
   ].join(', ');
   const editable = FIELDS.filter(({ path }) => form.canEdit(path));
   const title = t('tlsMethod.title');
-  const open = (): void => setSnapshot(settingsRecord(state, NAMES));
+  const open = (): void => setSnapshot(settingsRecord(state, SETTING_NAMES));
   const editButton = editable.length > 0 && (
     <SecondaryButton size="xs" aria-label={`${t('record.edit')}: ${title}`} onClick={open}>
       {t('record.edit')}
@@ -44,7 +44,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
   );
   return (
     <>
-      <SourceNotice state={state} names={NAMES} />
+      <SourceNotice state={state} names={SETTING_NAMES} />
       <Surface title={title} aside={editButton}>
         <Hint>{t('tlsMethod.lead')}</Hint>
         <BodyText mt="sm">
@@ -54,7 +54,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
         </BodyText>
         <BodyText mt="xs">
           {t('tlsMethod.fallback', {
-            time: formatDuration((settingValue<number>(state, FALLBACK) ?? 0) * 1000),
+            time: formatDuration((settingValue<number>(state, FALLBACK_DELAY_SETTING) ?? 0) * 1000),
           })}
         </BodyText>
       </Surface>
@@ -70,7 +70,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
           }}
           onClose={() => setSnapshot(null)}
         >
-          {() => <SaveNote state={state} names={NAMES} />}
+          {() => <SaveNote state={state} names={SETTING_NAMES} />}
         </RecordDialog>
       )}
     </>

@@ -33,12 +33,12 @@ import { WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { PartnerTls } from './partner-tls.tsx';
 import { TlsMethod } from './tls-method.tsx';
 
-const DAYS = 7;
+const STATISTICS_DAYS = 7;
 
 export function TlsPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(trpc.tlsOut.statistics.queryOptions({ days: DAYS }));
+  const query = useQuery(trpc.tlsOut.statistics.queryOptions({ days: STATISTICS_DAYS }));
   return (
     <>
       <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
@@ -55,7 +55,7 @@ export function TlsPage() {
       <CheckCard />
       <QueryResult query={query}>
         {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (
-          <Surface title={t('tlsOut.lastDays', { count: DAYS })} flush>
+          <Surface title={t('tlsOut.lastDays', { count: STATISTICS_DAYS })} flush>
             {domains.length === 0 ? (
               <EmptyList icon={IconLock} topic="tlsOut.none" />
             ) : (

@@ -39,7 +39,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
     ]
       .flat()
       .join(' · ');
-  const renderButton = (action: ActionName, account: Account, applies: boolean) => ({
+  const createButtonSpec = (action: ActionName, account: Account, applies: boolean) => ({
     label: t(`accounts.${action}`),
     ariaLabel: `${account.id}: ${t(`accounts.${action}`)}`,
     shown: applies && can(`signIn.${action}`),
@@ -63,8 +63,8 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
         ]}
         rowKey={(row) => row.id}
         rowButtons={(row) => [
-          renderButton('removeFactor', row, hasFactor(row)),
-          renderButton('bind', row, provider !== null),
+          createButtonSpec('removeFactor', row, hasFactor(row)),
+          createButtonSpec('bind', row, provider !== null),
         ]}
       />
       {pending && <AccountDialog {...pending} onClose={() => setPending(null)} />}

@@ -18,13 +18,13 @@ export function AddContentTemplate({ draft }: { draft: Draft }) {
   const [encryptUnreadable, setEncryptUnreadable] = useState(true);
   const add = async (): Promise<void> => {
     const ruleName = uniqueName(draft.ruleSet.rules, t(`contentTemplates.${template}.name`));
-    const { book } = await api.policy.withTemplate.mutate({
+    const { book: updatedRuleSet } = await api.policy.withTemplate.mutate({
       book: draft.ruleSet,
       template,
       ruleName,
       encryptUnreadable,
     });
-    draft.change(() => book);
+    draft.change(() => updatedRuleSet);
   };
   return (
     <>

@@ -15,7 +15,7 @@ import type { Content } from './content-condition.ts';
 import { useListNames, useLists } from './policy-context.ts';
 import { withOptional } from './shared-fields.tsx';
 
-const UNREADABLE = ['match', 'hold', 'no-match'] as const;
+const UNREADABLE_CHOICES = ['match', 'hold', 'no-match'] as const;
 const CHECK_DELAY_MS = 400;
 
 /** The gateway checks the entries, because its pattern syntax is not the browser's. */
@@ -113,7 +113,10 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
         onChange={(unreadable) => onChange({ ...value, unreadable })}
         data={[
           ...(value.unreadable ? [] : [{ value: '', label: t('contentRule.choose') }]),
-          ...UNREADABLE.map((choice) => ({ value: choice, label: t(`contentRule.choice.${choice}`) })),
+          ...UNREADABLE_CHOICES.map((choice) => ({
+            value: choice,
+            label: t(`contentRule.choice.${choice}`),
+          })),
         ]}
       />
       {value.unreadable === 'no-match' && <Notice tone="warn">{t('contentRule.noMatchWarning')}</Notice>}

@@ -19,12 +19,12 @@ export function MissingConversationRule({ draft }: { draft: Draft | null }) {
   const add = useAction(async (): Promise<void> => {
     if (!draft) return;
     const ruleName = uniqueName(draft.ruleSet.rules, t('conversations.ruleName'));
-    const { book } = await api.policy.withTemplate.mutate({
+    const { book: updatedRuleSet } = await api.policy.withTemplate.mutate({
       book: draft.ruleSet,
       template: 'conversation',
       ruleName,
     });
-    draft.change(() => book);
+    draft.change(() => updatedRuleSet);
   });
   return (
     <>

@@ -1,4 +1,4 @@
-/** Describes conditions and actions as pairs of label and value, which read correctly in every language. Pure. */
+/** Describes conditions and actions as pairs of label and value, which read correctly in every language. */
 import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass } from '#ui/api/types.ts';
 import { formatNumber } from '#ui/components/format.tsx';

@@ -24,7 +24,7 @@ export interface AttributeCondition {
   readonly matches: Patterns;
 }
 
-const ANY = '*';
+const WILDCARD = '*';
 
 const useDirectoryNames = () => useQuery(trpc.directory.names.queryOptions()).data;
 
@@ -98,7 +98,7 @@ function NamePatterns({ label, suggestions, value, onChange }: NamePatternsProps
       value={[value].flat()}
       onChange={(tags) => {
         // Drop the initial wildcard, which would match every name.
-        const names = tags.length > 1 ? tags.filter((name) => name !== ANY) : tags;
+        const names = tags.length > 1 ? tags.filter((name) => name !== WILDCARD) : tags;
         onChange(names.length === 1 ? (names[0] ?? []) : names);
       }}
       splitChars={[';']}

@@ -20,14 +20,14 @@ interface NamesEditorProps {
   onChange(lists: Record<string, string[]>): void;
 }
 
-const NAME = /^[a-z][a-z0-9_-]{0,59}$/; // The rule language's syntax for a name.
+const NAME_PATTERN = /^[a-z][a-z0-9_-]{0,59}$/; // The rule language's syntax for a name.
 const nonEmptyLines = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
 export function NamesEditor({ topic, lists, problems, onChange }: NamesEditorProps) {
   const { t } = useTranslation();
   const form = useForm({ name: '' });
   const { name } = form.values;
-  const isValid = NAME.test(name) && !Object.hasOwn(lists, name);
+  const isValid = NAME_PATTERN.test(name) && !Object.hasOwn(lists, name);
   const editable = Object.fromEntries(Object.entries(lists).map(([key, entries]) => [key, [...entries]]));
   const add = form.onSubmit(() => {
     if (!isValid) return;

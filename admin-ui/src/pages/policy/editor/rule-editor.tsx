@@ -82,7 +82,7 @@ interface PassEditorProps {
 }
 
 /** The initial value of each action. */
-const ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: Kind }> } = {
+const DEFAULT_ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: Kind }> } = {
   sign: { do: 'sign', form: 'clear' },
   encrypt: { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender', headers: 'copied' },
   decrypt: { do: 'decrypt' },
@@ -127,9 +127,9 @@ const HEADINGS: Readonly<Record<Action['do'], string>> = {
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
 
 const nextAction = ({ actions }: Pass): Action =>
-  [ACTIONS.sign, ACTIONS.encrypt].find(
+  [DEFAULT_ACTIONS.sign, DEFAULT_ACTIONS.encrypt].find(
     (candidate) => !actions.some((action) => action.do === candidate.do),
-  ) ?? ACTIONS.acknowledge;
+  ) ?? DEFAULT_ACTIONS.acknowledge;
 
 /** Edits one pass of a rule: its actions in order, and where its copy is delivered. */
 function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
@@ -149,7 +149,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
               <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}
-                onChange={(choice) => setActions(pass.actions.with(index, ACTIONS[choice]))}
+                onChange={(choice) => setActions(pass.actions.with(index, DEFAULT_ACTIONS[choice]))}
                 data={SECTIONS.map(([heading, names]) => ({
                   group: t(`action.heading.${heading}`),
                   items: names.map((name) => ({ value: name, label: t(`action.${name}`) })),

@@ -103,7 +103,7 @@ interface RulePanelProps {
 
 export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
   const { t } = useTranslation();
-  const mayPublish = useCan()('policy.publish');
+  const canPublish = useCan()('policy.publish');
   const { open } = editing;
   const { rules, commands } = draft.ruleSet;
   const rule = open && rules[open.index];
@@ -133,7 +133,7 @@ export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
         <Group justify="flex-end" gap="sm">
           <SecondaryButton onClick={editing.cancel}>{t('cancel')}</SecondaryButton>
           <SecondaryButton onClick={editing.close}>{t('rules.done')}</SecondaryButton>
-          {mayPublish && draft.isEdited && !draft.isOutdated && (
+          {canPublish && draft.isEdited && !draft.isOutdated && (
             <Button loading={draft.save.isPending} onClick={onPublish}>
               {t('rules.publish')}
             </Button>

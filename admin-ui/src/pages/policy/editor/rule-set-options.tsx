@@ -25,11 +25,11 @@ export function RuleSetSwitch({ topic, value, onChange }: FieldProps<boolean> & 
   );
 }
 
-type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
-const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
+type MeetingProtection = NonNullable<RuleSet['meetingRequests']>;
+const MEETING_PROTECTIONS: readonly MeetingProtection[] = ['encrypted', 'signed', 'untouched'];
 
 /** Limits the protection that any rule applies to meeting requests. */
-export function MeetingRequestsOption(props: FieldProps<MeetingForm>) {
+export function MeetingRequestsOption(props: FieldProps<MeetingProtection>) {
   const { t } = useTranslation();
   return (
     <Card title={t('meetingRequests.title')}>
@@ -37,7 +37,7 @@ export function MeetingRequestsOption(props: FieldProps<MeetingForm>) {
       <SelectField
         label={t('meetingRequests.label')}
         {...props}
-        data={FORMS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
+        data={MEETING_PROTECTIONS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
       />
     </Card>
   );

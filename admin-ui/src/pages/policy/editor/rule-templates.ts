@@ -1,4 +1,4 @@
-/** The templates for a new rule, and the position at which a new rule takes effect. Pure. */
+/** The templates for a new rule, and the position at which a new rule takes effect. */
 import type { Action, Condition, Rule } from '#ui/api/types.ts';
 import { NEW_CONTENT } from './content-condition.ts';
 
@@ -8,7 +8,7 @@ const SIGN_AND_ENCRYPT: Action[] = [
   SIGN,
   { do: 'encrypt', methods: ['smime', 'openpgp', 'pdf'], otherwise: 'back-to-sender', headers: 'copied' },
 ];
-const PROGRAMS = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
+const EXECUTABLE_NAMES = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
 
 const template = (actions: Action[], ...all: Condition[]): Omit<Rule, 'name'> => ({
   when: { all },
@@ -27,7 +27,11 @@ export const RULE_TEMPLATES = {
   content: { monitor: true, ...template(SIGN_AND_ENCRYPT, OUTGOING, { content: NEW_CONTENT }) },
   exempt: template([SIGN], OUTGOING, { recipient: [] }),
   meetings: template([{ do: 'nothing' }], OUTGOING, { isCalendar: true }),
-  attachment: template([{ do: 'hold' }], { direction: 'incoming' }, { attachment: { name: PROGRAMS } }),
+  attachment: template(
+    [{ do: 'hold' }],
+    { direction: 'incoming' },
+    { attachment: { name: EXECUTABLE_NAMES } },
+  ),
   blank: template(SIGN_AND_ENCRYPT, OUTGOING),
 };
 export type RuleTemplate = keyof typeof RULE_TEMPLATES;
@@ -58,22 +62,18 @@ export function uniqueName(rules: readonly Rule[], baseName: string): string {
   return name;
 }
 
-const groupMembers = (condition: Condition): Condition[] | null =>
-  'all' in condition
-    ? condition.all
-    : 'any' in condition
-      ? condition.any
-      : 'not' in condition
-        ? [condition.not]
-        : null;
+function groupMembers(condition: Condition): Condition[] | null {
+  if ('all' in condition) return condition.all;
+  if ('any' in condition) return condition.any;
+  return 'not' in condition ? [condition.not] : null;
+}
 
 /** Null if the condition does not require one direction. */
-const requiredDirection = (condition: Condition): string | null =>
-  'direction' in condition
-    ? condition.direction
-    : 'all' in condition
-      ? (condition.all.map(requiredDirection).find(Boolean) ?? null)
-      : null;
+function requiredDirection(condition: Condition): string | null {
+  if ('direction' in condition) return condition.direction;
+  if ('all' in condition) return condition.all.map(requiredDirection).find(Boolean) ?? null;
+  return null;
+}
 
 const GENERAL_KINDS = ['always', 'direction', 'senderIsOurs', 'enrolled', 'possible'];
 
@@ -106,15 +106,15 @@ export function findRulePosition(rules: readonly Rule[], rule: Rule): number {
   const competing = rules.filter(
     ({ when }) => !direction || (requiredDirection(when) ?? direction) === direction,
   );
-  const catchAll = competing.findIndex(
+  const catchAllIndex = competing.findIndex(
     ({ when, disabled, monitor }) =>
       !disabled && !monitor && isCatchAll(when) && (requiredDirection(when) ?? direction) === direction,
   );
-  const reachable = catchAll === -1 ? competing : competing.slice(0, catchAll + 1);
+  const reachable = catchAllIndex === -1 ? competing : competing.slice(0, catchAllIndex + 1);
   // A disabled rule counts, because it may be enabled again.
-  const lastStricter = reachable.findLastIndex((other) => isStrict(other) && !isGeneral(other.when));
+  const lastStricterIndex = reachable.findLastIndex((other) => isStrict(other) && !isGeneral(other.when));
   const next = alwaysEncrypts(rule)
     ? reachable.find((other) => isGeneral(other.when) || !isStrict(other))
-    : reachable.slice(lastStricter + 1).find((other) => isGeneral(other.when));
+    : reachable.slice(lastStricterIndex + 1).find((other) => isGeneral(other.when));
   return next ? rules.indexOf(next) : rules.length;
 }

@@ -27,7 +27,7 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
     const { [name]: _, ...others } = value;
     onChange((input.length === 0 ? others : { ...others, [name]: input }) as Time);
   };
-  const textField = (name: 'hours' | 'from' | 'until') => (
+  const renderTextField = (name: 'hours' | 'from' | 'until') => (
     <TextField
       aria-label={t(`condition.${name}`)}
       placeholder={t(`condition.${name}`)}
@@ -55,7 +55,7 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
         </Group>
       </Checkbox.Group>
       <Group gap="xs">
-        {textField('hours')}
+        {renderTextField('hours')}
         <SelectField
           aria-label={t('condition.days')}
           value={value.days ?? ''}
@@ -64,8 +64,8 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
         />
       </Group>
       <Group gap="xs">
-        {textField('from')}
-        {textField('until')}
+        {renderTextField('from')}
+        {renderTextField('until')}
         <Autocomplete
           aria-label={t('condition.zone')}
           value={value.zone}

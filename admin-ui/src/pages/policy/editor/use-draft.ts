@@ -30,10 +30,10 @@ export function useDraft(state: PolicyState) {
   const { t } = useTranslation();
   const scope = usePolicyScope();
   const session = useSession();
-  const mayEdit = useCan()('policy.saveDraft') && VIEWED_AT === null;
+  const canEdit = useCan()('policy.saveDraft') && VIEWED_AT === null;
   const owner = scope.organisation ?? session.organisation ?? '';
   const [stored, setEdits] = useUnsavedEdits<Edits>([session.name, 'policy', owner]);
-  const edits = mayEdit ? stored : null;
+  const edits = canEdit ? stored : null;
   const saved = (state.draft ?? state.published)?.book ?? NO_RULES;
   const unedited: Edits = { version: state.version, ruleSet: saved };
   /** The errors that the last check found, and the rules that their paths refer to. */
@@ -51,14 +51,14 @@ export function useDraft(state: PolicyState) {
 
   /** Returns null, and keeps the problems for display, if the edits are invalid. */
   const validate = async ({ ruleSet, source }: Edits): Promise<RuleSet | null> => {
-    const { book, problems } =
+    const { book: validated, problems } =
       source === undefined
         ? { book: ruleSet, ...(await api.policy.sourceOf.mutate({ book: { ...ruleSet } })) }
         : await api.policy.checkSource.mutate({ source });
     setLastFailure(
       problems.length > 0 ? { rules: source === undefined ? ruleSet.rules : [], problems } : null,
     );
-    return problems.length > 0 ? null : book;
+    return problems.length > 0 ? null : validated;
   };
 
   const parseSource = useAction(async (): Promise<boolean> => {
@@ -92,7 +92,7 @@ export function useDraft(state: PolicyState) {
     source: edits?.source,
     isEdited: edits !== null,
     /** A scheduled draft is locked. */
-    isEditable: mayEdit && !state.draft?.schedule,
+    isEditable: canEdit && !state.draft?.schedule,
     /** Someone else has saved or published since the edits began. */
     isOutdated: edits !== null && edits.version !== state.version && !save.isPending,
     problems,

@@ -123,9 +123,9 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
     target: isTargetHidden ? '' : (channel?.target ?? ''),
     secret: '',
     file: null as File | null,
-    least: channel?.least ?? 'amber',
+    minSeverity: channel?.least ?? 'amber',
   });
-  const { name, kind, target, secret, file, least: minSeverity } = form.values;
+  const { name, kind, target, secret, file, minSeverity } = form.values;
   const isDuplicateName = channel === null && existingChannels.some((existing) => existing.name === name);
   const entered = {
     ...(target.trim() !== '' && { target }),
@@ -194,7 +194,7 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
       )}
       <RadioGroupField<Channel['least']>
         label={t('alarms.field.least')}
-        {...form.field('least')}
+        {...form.field('minSeverity')}
         choices={{ amber: t('alarms.least.amber'), red: t('alarms.least.red') }}
       />
     </ReasonDialog>

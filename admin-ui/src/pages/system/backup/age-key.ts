@@ -18,8 +18,8 @@ function bech32(prefix: string, bytes: Uint8Array): string {
       ((sum & 0x1ffffff) << 5) ^ word,
     );
   }
-  const check = [25, 20, 15, 10, 5, 0].map((shift) => ((sum ^ 1) >> shift) & 31);
-  return `${prefix}1${[...words, ...check].map((word) => ALPHABET[word]).join('')}`;
+  const checksumWords = [25, 20, 15, 10, 5, 0].map((shift) => ((sum ^ 1) >> shift) & 31);
+  return `${prefix}1${[...words, ...checksumWords].map((word) => ALPHABET[word]).join('')}`;
 }
 
 /** `file` is in the format of `age-keygen`. Rejects if the page is not served over TLS or the browser lacks X25519. */

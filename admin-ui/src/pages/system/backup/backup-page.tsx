@@ -28,7 +28,7 @@ import {
   describeBackupRun,
   useBackups,
 } from './backup-status.tsx';
-import { hourText, PlanDialog } from './plan-dialog.tsx';
+import { formatHour, PlanDialog } from './plan-dialog.tsx';
 
 export function BackupPage() {
   const { t } = useTranslation();
@@ -93,7 +93,7 @@ function PlanCard({ plan, editButton }: { plan: BackupPlan; editButton: ReactNod
     ['kind', target.kind === 'folder' ? target.path : target.url],
     ['keys', keys.join(', ')],
     ['everyHours', t(`backup.every.${everyHours}`)],
-    ...(everyHours > 1 ? [['atHourUtc', hourText(atHourUtc)]] : []),
+    ...(everyHours > 1 ? [['atHourUtc', formatHour(atHourUtc)]] : []),
     ['keepDays', keepDays],
   ];
   return (
@@ -113,7 +113,7 @@ const shellQuote = (arg: string): string =>
 
 function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: string }) {
   const { t } = useTranslation();
-  const from =
+  const sourceArgs =
     target.kind === 'folder'
       ? [target.path]
       : [
@@ -125,7 +125,7 @@ function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: s
           '--secret-file',
           's3.secret',
         ];
-  const args = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
+  const args = ['sealgate', 'restore', ...sourceArgs, '--key', 'sealgate-backup.key', '--signer', signer];
   const command = args.map(shellQuote).join(' ');
   return (
     <Card title={t('backup.restore.title')} align="flex-start">

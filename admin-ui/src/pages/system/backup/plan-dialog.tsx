@@ -22,7 +22,7 @@ import type { BackupPlan } from './backup-status.tsx';
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
 
 /** The plan is stored in UTC, so its local time moves with daylight saving time. */
-export function hourText(hourUtc: number): string {
+export function formatHour(hourUtc: number): string {
   const local = formatTime(new Date().setUTCHours(hourUtc, 0, 0, 0), { timeStyle: 'short' });
   return timeZone() === 'UTC' ? `${local} UTC` : `${local} ${timeZone()} (${hourUtc}:00 UTC)`;
 }
@@ -93,7 +93,7 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
       {everyHours > 1 && (
         <SelectField
           label={t('backup.field.atHourUtc')}
-          data={HOURS.map((hour) => ({ value: String(hour), label: hourText(hour) }))}
+          data={HOURS.map((hour) => ({ value: String(hour), label: formatHour(hour) }))}
           {...form.parsed('atHourUtc', Number)}
         />
       )}

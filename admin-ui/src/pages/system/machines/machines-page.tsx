@@ -203,7 +203,7 @@ interface DialogProps {
 }
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
-const MINUTES = [10, 30, 120, 1440];
+const LOG_DURATIONS_MINUTES = [10, 30, 120, 1440];
 
 /** Confirms a change of a machine's run level or log level, or the restart of a process. */
 function MachineDialog({ action, ...props }: DialogProps & { readonly action: MachineAction }) {
@@ -291,7 +291,7 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
         <SelectField
           label={t('machines.log.time')}
           {...form.parsed('minutes', Number)}
-          data={MINUTES.map((option) => ({
+          data={LOG_DURATIONS_MINUTES.map((option) => ({
             value: String(option),
             label: formatDuration(option * 60e6),
           }))}

@@ -29,7 +29,7 @@ export function NetworkPage() {
   const query = useQuery(trpc.network.view.queryOptions(undefined, { refetchInterval: POLL_MS }));
   const refresh = (): void => void query.refetch();
   const { readOnly, trial, last } = query.data ?? {};
-  const changeButton = (target: LinkState | 'names', name: string) =>
+  const renderChangeButton = (target: LinkState | 'names', name: string) =>
     can('network.try') &&
     readOnly === null &&
     !trial && (
@@ -66,7 +66,7 @@ export function NetworkPage() {
                 name="timeServers"
                 values={state.timeServers.length > 0 ? state.timeServers : [t('network.ofSystem')]}
               />
-              {changeButton('names', t('network.names'))}
+              {renderChangeButton('names', t('network.names'))}
             </Card>
             {state.interfaces.map((link) => (
               <Card
@@ -84,7 +84,7 @@ export function NetworkPage() {
                 <SettingRow name="given" values={link.given} />
                 <SettingRow name="mac" values={[link.mac]} />
                 {link.fixedBy === null
-                  ? changeButton(link, link.name)
+                  ? renderChangeButton(link, link.name)
                   : readOnly === null && <BodyText>{t(`network.fixedBy.${link.fixedBy}`)}</BodyText>}
               </Card>
             ))}
@@ -160,7 +160,7 @@ interface DialogProps {
   onDone(): void;
 }
 
-const SECONDS = [120, 300, 900, 1800];
+const TRIAL_DURATIONS_SECONDS = [120, 300, 900, 1800];
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
 
@@ -245,7 +245,10 @@ function NetworkDialog(props: DialogProps) {
       <SelectField
         label={t('network.time')}
         {...form.parsed('seconds', Number)}
-        data={SECONDS.map((seconds) => ({ value: String(seconds), label: formatDuration(seconds * 1e6) }))}
+        data={TRIAL_DURATIONS_SECONDS.map((seconds) => ({
+          value: String(seconds),
+          label: formatDuration(seconds * 1e6),
+        }))}
       />
     </ReasonDialog>
   );

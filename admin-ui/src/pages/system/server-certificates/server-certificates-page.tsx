@@ -26,7 +26,7 @@ const POLL_MS = 3000; // An ACME order takes seconds.
 const SOON_MS = 14 * DAY_MS; // The same threshold as the alert.
 
 /** The certificate of a domain's host name is always shared. */
-const WITHOUT_LOCAL = {
+const NO_LOCAL_CERTIFICATE = {
   source: 'none',
   certificate: null,
   acme: null,
@@ -47,7 +47,7 @@ export function ServerCertificatesPage() {
       )}
       <QueryResult query={query}>
         {({ rows, hosts }) =>
-          [...rows, ...hosts.map((host) => ({ ...WITHOUT_LOCAL, ...host }))].map((row: ServerRow) => (
+          [...rows, ...hosts.map((host) => ({ ...NO_LOCAL_CERTIFICATE, ...host }))].map((row: ServerRow) => (
             <ServerCard
               key={`${row.server} ${row.host}`}
               row={row}
@@ -136,7 +136,9 @@ function SharedCertificate({ shared, row }: { shared: NonNullable<ServerRow['sha
   const { t } = useTranslation();
   const title =
     row.host === undefined ? t('servers.scope.shared') : t('servers.host.certificate', { host: row.host });
-  const machine = t(row.server === 'webmail' ? 'servers.host.webmailServer' : 'backup.column.gateway');
+  const gatewayColumnLabel = t(
+    row.server === 'webmail' ? 'servers.host.webmailServer' : 'backup.column.gateway',
+  );
   return (
     <>
       <SectionTitle title={title} status={shared} />
@@ -148,7 +150,7 @@ function SharedCertificate({ shared, row }: { shared: NonNullable<ServerRow['sha
         name={title}
         rows={shared.gateways}
         columns={[
-          { label: machine, value: (row) => row.name },
+          { label: gatewayColumnLabel, value: (row) => row.name },
           badgeColumn(
             t('list.state'),
             (row) => t(`servers.state.${row.state}`),

@@ -125,11 +125,11 @@ function ShareRows({ rows, isWritable, file }: SharePlan) {
   return (
     <Stack gap="xs">
       {!isWritable && <Notice tone="warn">{t('settings.share.readOnly', { file })}</Notice>}
-      {rows.map(({ name, action, because, scope }) => (
+      {rows.map(({ name, action, because: reason, scope }) => (
         <div key={name}>
           <RowTitle long>{settingLabel(t, name)}</RowTitle>
           <Caption>
-            {t(`settings.share.result.${because ?? action}`, { scope: scopeName(scope ?? 'file') })}
+            {t(`settings.share.result.${reason ?? action}`, { scope: scopeName(scope ?? 'file') })}
           </Caption>
         </div>
       ))}

@@ -62,15 +62,15 @@ function ConfirmedSwitch({ setting }: { setting: SettingSwitch }) {
   const { t } = useTranslation();
   const can = useCan();
   const query = setting.useValue();
-  const texts = `switches.${setting.name}`;
+  const keyPrefix = `switches.${setting.name}`;
   return (
-    <Surface title={t(`${texts}.label`)}>
+    <Surface title={t(`${keyPrefix}.label`)}>
       <QueryResult query={query}>
         {(isOn) => {
-          const topic = `${texts}.${isOn ? 'turnOff' : 'turnOn'}`;
+          const topic = `${keyPrefix}.${isOn ? 'turnOff' : 'turnOn'}`;
           return (
             <Stack gap="sm">
-              <BodyText>{t(`${texts}.${isOn ? 'isOn' : 'isOff'}`)}</BodyText>
+              <BodyText>{t(`${keyPrefix}.${isOn ? 'isOn' : 'isOff'}`)}</BodyText>
               {can(setting.change) && (
                 <Group>
                   <ReasonButton

@@ -12,7 +12,7 @@ import { TestMessage } from './test-message.tsx';
 import { type Finding, planQuery, type SetupState } from './use-setup.ts';
 
 const POLL_MS = 5_000; // A certificate order may be pending.
-const TASKS: readonly Finding['code'][] = ['forward-port', 'proxy-target'];
+const MANUAL_TASK_CODES: readonly Finding['code'][] = ['forward-port', 'proxy-target'];
 
 function MailServerSetup({ state: { answers, lines, inside, mxHosts, listen } }: { state: SetupState }) {
   const { t } = useTranslation();
@@ -55,7 +55,7 @@ export function ConnectStep({ state }: { state: SetupState }) {
       ) : (
         <MailServerSetup state={state} />
       )}
-      <Findings findings={plan.data?.findings.filter(({ code }) => TASKS.includes(code))} />
+      <Findings findings={plan.data?.findings.filter(({ code }) => MANUAL_TASK_CODES.includes(code))} />
       <AlertList alerts={plan.data?.problems ?? []} />
       <TextLink to="/certificates/import">
         {t(state.answers.authority?.kind === 'import' ? 'setup.connect.importOwn' : 'setup.connect.import')}

@@ -6,7 +6,7 @@ import type { Plan, SetupState } from './use-setup.ts';
 type Sentence = string | false | null | undefined;
 
 /** One sentence for each setting that changes. The values are those of the answers. */
-function settingsSentences(plan: Plan, state: SetupState, t: TFunction): Sentence[] {
+function describeSettings(plan: Plan, state: SetupState, t: TFunction): Sentence[] {
   const { hostname, timeZone, mailServer, inbound, nextHop } = state.answers;
   const isChanged = (name: string): boolean => plan.settings.some((entry) => entry.name === name);
   const server = mailServer && 'host' in mailServer ? mailServer : null;
@@ -30,8 +30,9 @@ function settingsSentences(plan: Plan, state: SetupState, t: TFunction): Sentenc
   ];
 }
 
-function rulesSentences({ book, encryption }: Plan, t: TFunction): Sentence[] {
-  if (!encryption) return [book && t('setup.plan.book', { name: t(`setup.choice.${book}`) })];
+function describeRules({ book: ruleSetTemplate, encryption }: Plan, t: TFunction): Sentence[] {
+  if (!encryption)
+    return [ruleSetTemplate && t('setup.plan.book', { name: t(`setup.choice.${ruleSetTemplate}`) })];
   const { always, keyword, content, encryptUnreadable, senders, withoutKey, otherMail } = encryption;
   const conditions = [
     ...(keyword ? [t('setup.plan.when.keyword')] : []),
@@ -49,7 +50,7 @@ function rulesSentences({ book, encryption }: Plan, t: TFunction): Sentence[] {
   ];
 }
 
-function webmailSentences({ webmailUrl, webmailCertificate }: Plan, t: TFunction): Sentence[] {
+function describeWebmail({ webmailUrl, webmailCertificate }: Plan, t: TFunction): Sentence[] {
   return [
     webmailUrl?.after && t('setup.plan.webmail', { url: webmailUrl.after }),
     webmailCertificate &&
@@ -60,7 +61,7 @@ function webmailSentences({ webmailUrl, webmailCertificate }: Plan, t: TFunction
   ];
 }
 
-function removalSentences(plan: Plan, t: TFunction): Sentence[] {
+function describeRemovals(plan: Plan, t: TFunction): Sentence[] {
   return [
     ...plan.removedDomains.map((domain) => t('setup.plan.removed', { domain })),
     plan.removesDemoRules && t('setup.plan.removedRules'),
@@ -83,19 +84,27 @@ export function describePlan(plan: Plan, state: SetupState, t: TFunction): strin
     ...plan.addedDomains.map((domain) => t('setup.plan.added', { domain })),
     authority && t('setup.plan.authority', { name: authority }),
     plan.crlUrl && t('setup.plan.crl', { url: plan.crlUrl }),
-    ...settingsSentences(plan, state, t),
-    ...rulesSentences(plan, t),
-    ...webmailSentences(plan, t),
-    ...removalSentences(plan, t),
+    ...describeSettings(plan, state, t),
+    ...describeRules(plan, t),
+    ...describeWebmail(plan, t),
+    ...describeRemovals(plan, t),
   ].filter((sentence): sentence is string => Boolean(sentence));
 }
 
 export function isPlanEmpty(plan: Plan): boolean {
-  const { authority, book, encryption, company, language, inboundChecks, webmailUrl, webmailCertificate } =
-    plan;
+  const {
+    authority,
+    book: ruleSetTemplate,
+    encryption,
+    company,
+    language,
+    inboundChecks,
+    webmailUrl,
+    webmailCertificate,
+  } = plan;
   const changes = [
     authority,
-    book,
+    ruleSetTemplate,
     encryption,
     company,
     language,

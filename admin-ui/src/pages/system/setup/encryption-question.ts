@@ -4,10 +4,10 @@ import { splitList } from '#ui/components/use-form.ts';
 import { CHECKED, type Field, type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 
-const CONTENT = ['health', 'finance', 'legal'] as const;
+const CONTENT_CATEGORIES = ['health', 'finance', 'legal'] as const;
 
-type Name =
-  | (typeof CONTENT)[number]
+type FieldName =
+  | (typeof CONTENT_CATEGORIES)[number]
   | 'always'
   | 'keyword'
   | 'encryptUnreadable'
@@ -22,13 +22,13 @@ type Name =
   | 'directory'
   | 'webmailUrl'
   | 'webmailPort';
-type Values = StepValues<Name>;
+type Values = StepValues<FieldName>;
 type Choices = NonNullable<Answers['encryption']>;
 
 const LOCAL_PROXY = '127.0.0.1';
 const ADVANCED = { isAdvanced: true };
 
-const checkbox = (name: Name): Field => ({ name, type: 'checkbox' });
+const checkbox = (name: FieldName): Field => ({ name, type: 'checkbox' });
 const checkedIf = (isChecked: boolean): string => (isChecked ? CHECKED : '');
 
 const usesBuiltInWebmail = ({ withoutKey }: Values, { hasWebmailServer }: SetupState): boolean =>
@@ -67,7 +67,7 @@ function webmailAnswer({ https, proxies, directory, webmailUrl, webmailPort }: V
   return { kind: 'acme', agreesToTerms: true, directory: directory.trim() || undefined, ...site };
 }
 
-export const encryptionQuestion: Question<Name> = {
+export const encryptionQuestion: Question<FieldName> = {
   isTestable: false,
   isAnswered: ({ encryption, rules }) => Boolean(encryption ?? rules),
 
@@ -100,8 +100,8 @@ export const encryptionQuestion: Question<Name> = {
     return [
       { name: 'when', type: 'heading' },
       checkbox('always'),
-      ...(isSelective ? [checkbox('keyword'), ...CONTENT.map(checkbox)] : []),
-      isSelective && CONTENT.some((name) => values[name]) && checkbox('encryptUnreadable'),
+      ...(isSelective ? [checkbox('keyword'), ...CONTENT_CATEGORIES.map(checkbox)] : []),
+      isSelective && CONTENT_CATEGORIES.some((name) => values[name]) && checkbox('encryptUnreadable'),
       isSelective && textField('senders', ['encryption.senders'], { isRequired: false }),
       isSelective && radioField('otherMail', ['unchanged', 'encrypt-if-possible']),
       radioField('withoutKey', ['webmail-email', 'webmail-sms', 'webmail-password', 'pdf', 'bounce']),
@@ -115,7 +115,7 @@ export const encryptionQuestion: Question<Name> = {
     encryption: {
       always: values.always === CHECKED,
       keyword: values.keyword === CHECKED,
-      content: CONTENT.filter((name) => values[name] === CHECKED),
+      content: CONTENT_CATEGORIES.filter((name) => values[name] === CHECKED),
       encryptUnreadable: values.encryptUnreadable === CHECKED,
       senders: splitList(values.senders),
       withoutKey: values.withoutKey as Choices['withoutKey'],

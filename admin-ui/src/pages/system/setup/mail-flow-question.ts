@@ -4,7 +4,7 @@ import { splitList } from '#ui/components/use-form.ts';
 import { type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 
-type Name =
+type FieldName =
   | 'server'
   | 'serverHost'
   | 'peers'
@@ -18,7 +18,7 @@ type Name =
   | 'insidePort'
   | 'outsidePort'
   | 'partner';
-type Values = StepValues<Name>;
+type Values = StepValues<FieldName>;
 type Server = Extract<NonNullable<Answers['mailServer']>, { host: string }>;
 
 const SMTP_PORT = 25;
@@ -78,7 +78,7 @@ function listenAnswer(values: Values, { listen, tryOut: isDemo }: SetupState): A
   };
 }
 
-export const mailFlowQuestion: Question<Name> = {
+export const mailFlowQuestion: Question<FieldName> = {
   isTestable: true,
   isAnswered: ({ mailServer }) => Boolean(mailServer),
 

@@ -6,17 +6,22 @@ import { splitList } from '#ui/components/use-form.ts';
 import { type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 
-type Name =
+type FieldName =
   'organization' | 'language' | 'country' | 'timeZone' | 'domains' | 'hostname' | 'source' | 'crlUrl';
 type Language = SetupState['organisation']['language'];
 
-function authorityAnswer({ source, organization, country, crlUrl }: StepValues<Name>): Answers['authority'] {
+function authorityAnswer({
+  source,
+  organization,
+  country,
+  crlUrl,
+}: StepValues<FieldName>): Answers['authority'] {
   if (source === 'import') return { kind: 'import' };
   if (crlUrl.trim() === '') return null;
   return { kind: 'own', organization, country: country.trim().toUpperCase(), crlUrl };
 }
 
-export const organisationQuestion: Question<Name> = {
+export const organisationQuestion: Question<FieldName> = {
   isTestable: true,
   isAnswered: ({ organisation }) => Boolean(organisation),
 

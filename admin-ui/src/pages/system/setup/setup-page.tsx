@@ -53,7 +53,7 @@ function Steps({ state }: { state: SetupState }) {
     STEPS.find((name) => QUESTIONS[name]?.isAnswered(state.answers) === false) ?? ('apply' as const),
   ).current;
   const step = STEPS.find((name) => name === urlStep) ?? firstStep;
-  const number = STEPS.indexOf(step) + 1;
+  const nextStepIndex = STEPS.indexOf(step) + 1;
   const goTo = (to: Step | undefined): void => void navigate({ search: { step: to } });
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -86,7 +86,7 @@ function Steps({ state }: { state: SetupState }) {
           {t(`setup.step.${step}.title`)}
         </Title>
         <BodyText maw={680}>{t(`setup.step.${step}.text`)}</BodyText>
-        <StepBody step={step} state={state} onNext={() => goTo(STEPS[number])} />
+        <StepBody step={step} state={state} onNext={() => goTo(STEPS[nextStepIndex])} />
       </Card>
     </Stack>
   );

@@ -20,6 +20,7 @@ import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 2_000;
 const route = getRouteApi('/system/setup');
+/** `kept`: encrypted, but captured by the demo mailbox. `going`: still in transit. `clear`: sent unencrypted. */
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
 /** Reports success only for a message that the gateway encrypted and a real server accepted. */

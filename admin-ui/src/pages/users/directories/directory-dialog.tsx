@@ -36,7 +36,7 @@ interface DirectoryDialogProps {
 
 const LDAP_STEPS = ['server', 'user', 'people', 'seats', 'lookup', 'certificates', 'reading'] as const;
 const CLOUD_STEPS = ['server', 'people', 'seats', 'reading'] as const;
-const FORMS = {
+const STEP_COMPONENTS = {
   server: SourceStep,
   user: BindStep,
   people: UsersStep,
@@ -78,7 +78,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         </Group>
       </ReasonDialog>
     );
-  const Step = FORMS[step];
+  const Step = STEP_COMPONENTS[step];
   const next = form.onSubmit(() => {
     if (isReady) setStepIndex(stepIndex + 1);
   });

@@ -80,7 +80,7 @@ function DirectoryState({ row }: { row: DirectoryRow }) {
         condition.reasons.map((reason) => (
           <BodyText key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</BodyText>
         ))}
-      {condition.kind === 'halted' && condition.reasons.some(({ what }) => what === 'rule') && (
+      {condition.kind === 'halted' && condition.reasons.some(({ what: kind }) => kind === 'rule') && (
         <BodyText>{t('directories.ruleFirst')}</BodyText>
       )}
     </>
@@ -118,5 +118,5 @@ export function DirectoryActions({ row, onPreview, onChange, onRemove }: Directo
   );
 }
 
-export const describeHalt = ({ what, name, before, after }: HaltReason, t: TFunction): string =>
-  t(`directories.halt.${what}`, { name, before, after });
+export const describeHalt = ({ what: kind, name, before, after }: HaltReason, t: TFunction): string =>
+  t(`directories.halt.${kind}`, { name, before, after });

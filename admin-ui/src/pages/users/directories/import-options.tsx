@@ -1,4 +1,4 @@
-/** The choices of an import: its list, the file's sheet and encoding, and what each column is read as. */
+/** The choices of an import: its list, the file's sheet and encoding, and the column mapping. */
 import { Autocomplete, Checkbox, SimpleGrid, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';

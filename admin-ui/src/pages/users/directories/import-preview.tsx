@@ -30,7 +30,7 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
       <SampleList title={t('directory.added')} {...added} />
       <SampleList
         title={t('directory.changed')}
-        first={changed.first.map(({ name, what }) => `${name}: ${what}`)}
+        first={changed.first.map(({ name, what: description }) => `${name}: ${description}`)}
         count={changed.count}
       />
       <SampleList title={t('directory.gone')} {...removed} />

@@ -60,7 +60,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
               <Notice
                 tone="warn"
                 title={t(
-                  halts.every(({ what }) => what === 'namesake')
+                  halts.every(({ what: kind }) => kind === 'namesake')
                     ? 'directories.checkNamesakes'
                     : 'directories.muchVanishes',
                 )}
@@ -68,7 +68,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
                 {halts.map((reason) => (
                   <div key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</div>
                 ))}
-                {halts.some(({ what }) => what === 'rule') && (
+                {halts.some(({ what: kind }) => kind === 'rule') && (
                   <RowTitle>{t('directories.ruleFirst')}</RowTitle>
                 )}
               </Notice>
@@ -130,7 +130,7 @@ function Certificates({ certificates }: { certificates: ClientCertificatesPrevie
       <SampleList
         title={t('directories.certificates.passedOver')}
         first={skipped.first.map(
-          ({ address, why }) => `${address}: ${t(`directories.certificates.why.${why}`)}`,
+          ({ address, why: reason }) => `${address}: ${t(`directories.certificates.why.${reason}`)}`,
         )}
         count={skipped.count}
       />

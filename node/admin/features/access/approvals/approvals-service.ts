@@ -34,7 +34,7 @@ export interface ApprovalRow {
   readonly id: string;
   readonly act: GuardedAction;
   readonly about: Readonly<Record<string, string>>;
-  /** `operator/<id>` */
+  /** The requester, as `operator/<id>`. */
   readonly askedBy: string;
   readonly askedAtMs: number;
   readonly reason: string;
@@ -53,6 +53,7 @@ export interface ApprovalRow {
 }
 
 export interface ApprovalPolicyState {
+  /** The actions that currently require approval. */
   readonly demandedFor: readonly ConfigurableAction[];
   /** Content protection is on: every action needs approval, including those that later versions add. */
   readonly protectsContent: boolean;
@@ -94,8 +95,8 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
     const counts = countApprovers();
     const required = requiredActions(acts);
     const added = required.filter((act) => !approvals.isRequiredFor(act));
-    const persons = Math.min(...added.map((act) => counts[act] ?? 0));
-    const command = { type: 'DemandConsent' as const, acts, persons, at: by.atMs };
+    const approverCount = Math.min(...added.map((act) => counts[act] ?? 0));
+    const command = { type: 'DemandConsent' as const, acts, persons: approverCount, at: by.atMs };
     const savePolicy = async (): Promise<void> => {
       await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
     };
@@ -181,6 +182,7 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
 function toApprovalRow(approval: KnownApproval, nowMs: number): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
   const { facts, status, askedAt, reason, decision, organisation } = approval;
   const isExpired = !isOpen(approval, nowMs) && (status === 'asked' || status === 'approved');
+  const currentState = status === 'asked' ? 'waiting' : status;
   return {
     id: facts.approvalId,
     act: facts.act,
@@ -190,7 +192,7 @@ function toApprovalRow(approval: KnownApproval, nowMs: number): Omit<ApprovalRow
     askedAtMs: askedAt,
     reason,
     untilMs: facts.until,
-    state: isExpired ? 'ended' : status === 'asked' ? 'waiting' : status,
+    state: isExpired ? 'ended' : currentState,
     decision,
     ...(facts.call && facts.by.startsWith('operator/') && { isStored: true }),
   };

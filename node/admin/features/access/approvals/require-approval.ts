@@ -16,7 +16,7 @@ import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
 import type {
   ConfigurableAction,
-  GuardedAction as GuardedAct,
+  GuardedAction as GuardedActionKind,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
@@ -36,7 +36,7 @@ const EVENTS_MAX = 1000;
 const INCIDENTAL_STREAM = /^(?:operator-session|disclosure)\//;
 
 export interface GuardedAction {
-  readonly act: GuardedAct;
+  readonly act: GuardedActionKind;
   /** Shown to the approver; each key has a label in `approvals.about`. Stored in the event log, so it must hold no secrets. */
   readonly about: Readonly<Record<string, string>>;
   /** Any other input that determines the action. Only its digest is recorded. */
@@ -160,7 +160,7 @@ function isRejection(error: unknown): boolean {
 
 async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor): Promise<void> {
   const { ledger } = deps;
-  // A mere failure must not prevent a downgrade.
+  // Recording the undo must not raise the log format, which would prevent a downgrade.
   if ((await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM)) < UNDO_FORMAT) return;
   const stream = approvalStream(approvalId);
   const useEvent = (await ledger.readStream(stream)).at(-1)!;
@@ -173,8 +173,8 @@ async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor)
 }
 
 /**
- * Gives an approval back when its action certainly had no effect. In case of doubt it stays used, and its alert stays
- * too. Call it once the use has been recorded. Settles as `run` does.
+ * Restores an approval if its action certainly had no effect. In case of doubt it stays used, and its alert stays
+ * active. Call it once the use has been recorded. Settles as `run` does.
  */
 async function undoUseIfRejected<T>(
   deps: ServiceDeps,

@@ -35,6 +35,7 @@ export interface Credentials {
 }
 
 export interface Authenticated {
+  /** Authentication succeeded. */
   readonly kind: 'proven';
   readonly account: Account;
   readonly method: OperatorSignInMethod;
@@ -195,7 +196,7 @@ export class Authenticator {
         })
       : await this.#useRecoveryCode(operator, code);
     if (result === null) return this.#fail('wrong-second-step', address, operator);
-    // Only a correct code is withdrawn, and it clears no failures, so guessing is as slow as ever.
+    // A correct but reserved code does not count as an attempt. It clears no failures, so guessing stays slow.
     if (typeof result === 'string') this.#codeLockout.succeeded(operator, address);
     else this.#codeLockout.withdraw(operator, address, at);
     return result;

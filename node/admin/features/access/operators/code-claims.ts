@@ -30,6 +30,7 @@ type Claim =
 
 interface ClaimDeps extends Pick<SignInDeps, 'models' | 'nowMs'> {
   readonly cluster: Pick<ClusterPort, 'view'>;
+  /** Sends requests to the other gateways. */
   readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 

@@ -38,30 +38,36 @@ export async function ensureFirstOperator(
   if ((await ledger.readStream(stream)).length > 0) return null;
   const password = generateReadablePassword();
   const atMs = Date.now();
-  const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
+  const createMeta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
   // A new installation has no earlier version to return to.
   const raiseFormat = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
-  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, meta());
+  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, createMeta());
   const policy =
     maxReadableFormat() >= NEW_DEFAULTS_FORMAT
       ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
       : { secondFactor: !isDemo, confirmDangerous: true };
   if (maxReadableFormat() >= SIGN_IN_FORMAT)
-    await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
+    await execute(
+      ledger,
+      signInDecider,
+      SIGN_IN_STREAM,
+      { type: 'SetPolicy', policy, at: atMs },
+      createMeta(),
+    );
   await enablePublicRoots(ledger, atMs);
   if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
     const command = { value: NEW_WEBMAIL_POLICY, at: atMs };
-    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, command, meta());
+    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, command, createMeta());
     const setPdfPolicy = { value: NEW_PDF_POLICY, at: atMs };
-    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, meta());
+    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, createMeta());
     const setContactSettings = { value: contactSettingsSchema.parse({}), at: atMs };
-    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, meta());
+    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, createMeta());
     await execute(
       ledger,
       roleSplitDecider,
       ROLE_SPLIT_STREAM,
       { type: 'ConfirmRoleSplit', at: atMs },
-      meta(),
+      createMeta(),
     );
   }
   const command = {
@@ -73,7 +79,7 @@ export async function ensureFirstOperator(
     roles: ['administrator'],
     at: atMs,
   } as const;
-  const added = await execute(ledger, operatorDecider, stream, command, meta());
+  const added = await execute(ledger, operatorDecider, stream, command, createMeta());
   if (added.kind === 'refused') return null; // Another gateway in the cluster was first.
   return { name: FIRST_OPERATOR, password };
 }

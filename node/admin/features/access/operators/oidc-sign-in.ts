@@ -43,6 +43,7 @@ type FinishResult =
       readonly provenAtMs: number;
       /** The provider cannot re-authenticate the operator. */
       readonly needsLocalFactor: boolean;
+      /** The ID of the session that is re-authenticated; null for a new sign-in. */
       readonly confirms: string | null;
     }
   | Extract<OperatorMatch, { kind: 'not-bound' }>
@@ -133,7 +134,7 @@ async function recordGrant(
   operator: string,
   { subject, hasRolesInIdToken, scope, refreshToken: token }: ProviderUser,
 ): Promise<void> {
-  // A refusal outlasts the checks, so a sign-in lifts it even if they are off by now.
+  // A refusal stays in effect after checks are turned off, so a sign-in must still clear it.
   if (!checkAccounts && deps.models.signIn.getProviderAccount(operator).refusal === null) return;
   const refreshToken = checkAccounts && token !== null ? await sealSecret(deps, token) : null;
   const grant = { id: randomUUID(), issuer, clientId, subject, refreshToken, hasRolesInIdToken, scope };

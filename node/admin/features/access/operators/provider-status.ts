@@ -20,15 +20,15 @@ export function getProviderCheck(signIn: SignInProjection, operator: string): Pr
   if (signIn.getTokenDeadline(operator) === null) return null;
   const { confirmedAt, failure, refusal } = signIn.getProviderAccount(operator);
   const grant = signIn.getGrant(operator);
-  const result = (status: ProviderCheck['status'], problem: string | null = null): ProviderCheck => ({
+  const toCheck = (status: ProviderCheck['status'], problem: string | null = null): ProviderCheck => ({
     status,
     confirmedAtMs: confirmedAt || null,
     problem,
   });
-  if (refusal !== null) return result('refused', refusal);
-  if (grant === null) return result('no-sign-in');
-  if (grant.refreshToken === null) return result('no-refresh-token');
-  return failure === null ? result('confirmed') : result('failing', failure.problem);
+  if (refusal !== null) return toCheck('refused', refusal);
+  if (grant === null) return toCheck('no-sign-in');
+  if (grant.refreshToken === null) return toCheck('no-refresh-token');
+  return failure === null ? toCheck('confirmed') : toCheck('failing', failure.problem);
 }
 
 const formatUtc = (ms: number): string => `${new Date(ms).toISOString().replace('T', ' ').slice(0, 19)} UTC`;

@@ -54,6 +54,7 @@ export async function openTicket<Kind extends keyof TicketPayloads>(
   if (data === null) return null;
   const ticket = JSON.parse(Buffer.from(data).toString()) as {
     kind: string;
+    /** The payload. */
     holds: TicketPayloads[Kind];
     atMs: number;
   };

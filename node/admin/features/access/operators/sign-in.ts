@@ -169,8 +169,8 @@ export class SignIn {
       await endSession(this.deps, id, selfActor(session.operator, this.deps.nowMs()));
   }
 
-  /** Returns the caller with their current roles, or null if the session has ended. `active` is false for background polling. */
-  async resolveSession(token: string, active: boolean): Promise<Caller | null> {
+  /** Returns the caller with current roles, or null if the session has ended. Polling is not user activity. */
+  async resolveSession(token: string, isUserActivity: boolean): Promise<Caller | null> {
     const { deps } = this;
     if (findSessionByToken(deps, token) === null) await waitForCluster(deps); // Another gateway may have just issued it.
     const { id, isReplaced } = findSessionByToken(deps, token) ?? { id: '', isReplaced: false };
@@ -179,7 +179,7 @@ export class SignIn {
     const at = deps.nowMs();
     if (!session || !account || !isSessionActive(session, at) || !matchesAccount(deps, id, session, account))
       return null;
-    if (active && at - session.usedAt >= ACTIVITY_RECORD_INTERVAL_MS) {
+    if (isUserActivity && at - session.usedAt >= ACTIVITY_RECORD_INTERVAL_MS) {
       void deps.outbox.add({ id, event: { type: 'OperatorSessionUsed', at }, by: selfActor(account.id, at) });
     }
     const confirmsDangerous = deps.models.signIn.settings.policy.confirmDangerous;

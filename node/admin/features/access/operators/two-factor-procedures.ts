@@ -59,7 +59,7 @@ function beginFactorChange(ctx: AdminContext) {
   };
 }
 
-const setupExpired = (): AdminRefusal => new AdminRefusal('expired', 'signIn.setupTimedOut');
+const setupExpiredError = (): AdminRefusal => new AdminRefusal('expired', 'signIn.setupTimedOut');
 
 const changeWithRecoveryCodes = change({
   access: 'signed-in',
@@ -91,7 +91,7 @@ export const twoFactorProcedures = {
     .mutation(async ({ ctx, input }) => {
       const { deps, operator, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
       const pendingApp = await openTicket(deps, 'app', input.ticket);
-      if (pendingApp?.operator !== operator) throw setupExpired();
+      if (pendingApp?.operator !== operator) throw setupExpiredError();
       const step = findTotpStep(pendingApp.secret, input.code, 0, at);
       if (step === null) {
         throw new AdminRefusal('wrong-code', 'signIn.wrongCode');
@@ -105,7 +105,7 @@ export const twoFactorProcedures = {
     .mutation(async ({ ctx, input }) => {
       const { challenge, told: response, name, page } = input;
       const { deps, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
-      if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpired();
+      if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpiredError();
       const created = verifyRegistration(response, challenge, toRelyingParty(page), at);
       if (created === null || created.id === 'app' || created.id === 'all') {
         throw new AdminRefusal('malformed', 'signIn.foreignPasskey');

@@ -34,7 +34,7 @@ export interface OrganisationRow {
 
 export function createOrganisationsService(deps: ServiceDeps) {
   const { organisations, users, policy, operators, listOrganisations } = deps.models;
-  const belongsElsewhere = (address: string, name: string): boolean =>
+  const belongsToOtherOrganisation = (address: string, name: string): boolean =>
     ![null, name].includes(users.findOrganisation(address));
   const toOrganisationRow = (name: string): OrganisationRow => {
     const ownRules = policy.get(name).published !== null;
@@ -44,7 +44,7 @@ export function createOrganisationsService(deps: ServiceDeps) {
       domains: [...users.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
       ownRules,
       readElsewhere: sharedRuleSet
-        ? copyRecipients(sharedRuleSet).filter((address) => belongsElsewhere(address, name))
+        ? copyRecipients(sharedRuleSet).filter((address) => belongsToOtherOrganisation(address, name))
         : [],
       operators: [...operators.all()]
         .filter((item) => item.organisation === name)

@@ -69,7 +69,7 @@ const scopedTraceView = (scope: Scope): TraceView => ({
       ? { ...request, within: { organisation: scope.organisation, domains } }
       : request;
   },
-  visibleParts: (parts) => visibleParts(parts, scope),
+  visibleParts: (parts) => findVisibleParts(parts, scope),
   matchesVisible: (request, spoolId, parts) => matchesSearch(request, spoolId, extractSearchTerms(parts)),
   visibleRejection(request, rejection) {
     if (rejection.zone === 'inside' && rejection.sender && scope.has(rejection.sender)) return rejection;
@@ -79,7 +79,7 @@ const scopedTraceView = (scope: Scope): TraceView => ({
 });
 
 /** Returns null if no part of the message belongs to the organisation. */
-function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
+function findVisibleParts(parts: MailParts, scope: Scope): MailParts | null {
   const { received, decided, sent, acts, holds, mailbox, notice, notices } = parts;
   if (notice) return scope.has(notice.sender) ? parts : null;
   const sender = received?.sender ?? null;

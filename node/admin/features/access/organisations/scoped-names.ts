@@ -26,7 +26,7 @@ function collectNames(models: ReadModels, scope: Scope, isStrict: boolean): Dire
   for (const { entries } of directory.lists()) {
     for (const { name, also: aliases } of entries.values()) {
       const scopedAddress = [name, ...aliases].find(scope.has);
-      // A group is listed through its members, since its name does not say whose it is.
+      // A group is listed through its members, since its name does not identify its organisation.
       if (scopedAddress === undefined && (!isAddress(name) || users.findOrganisation(name) !== null))
         continue;
       const facts = directory.getUserFacts(

@@ -40,7 +40,7 @@ export function scopedServices(
       approvals: {
         list: (viewer) => services.approvals.list({ ...viewer, organisation }),
         decide: (request, by) => services.approvals.decide({ ...request, organisation }, by),
-        // The counts are those of the gateway's own operators.
+        // `persons` counts gateway-wide approvers, so it is hidden here.
         policy: async () => ({ ...(await services.approvals.policy()), persons: {} }),
       },
       tokens: services.tokens, // Its procedures check the caller's organisation.
@@ -145,7 +145,7 @@ function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
     schedule: async (request, by) => policy.schedule(scoped(request), by),
     before: async (request) => policy.before(scoped(request)),
     routes: async (request) => policy.routes(scoped(request)),
-    // Planned domains could name another organisation's, whose URLs are not the caller's to see.
+    // Planned domains could belong to another organisation, whose URLs the caller must not see.
     check: async ({ planned, ...request }) =>
       policy.check({ ...scoped(request), planned: { ...planned, domains: undefined } }),
     undo: async (request, by) => policy.undo(scoped(request), by),

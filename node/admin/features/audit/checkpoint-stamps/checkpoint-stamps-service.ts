@@ -10,7 +10,7 @@ export interface CheckpointStampsState {
   /** Null if time-stamping is off. */
   readonly everyMinutes: number | null;
   readonly last: { readonly position: string; readonly authority: string; readonly atMs: number } | null;
-  /** The failure since the latest stamp, if any. */
+  /** The failure since the latest stamp, if any. `why` is its error message. */
   readonly failure: { readonly why: string; readonly sinceMs: number } | null;
   /** Whether there are events that no stamp covers. */
   readonly hasUnstamped: boolean;

@@ -10,7 +10,10 @@ const kind = z.string().trim().max(80);
 const pointInTime = z.string().trim().min(1).max(60);
 
 export const auditRouter = router({
-  /** Loads a past view and lists the procedures that support it. Access to this procedure grants access to past views. */
+  /**
+   * Loads a past view, and lists in `answers` the procedures that support it. Access to this procedure grants
+   * access to past views.
+   */
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ at: pointInTime }))
     .query(async ({ ctx, input }) => {

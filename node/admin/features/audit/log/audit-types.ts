@@ -21,6 +21,7 @@ export interface AuditRow {
 export const ENTITY_KINDS = ['certificate', 'key', 'person', 'domain', 'rule', 'operator'] as const;
 
 export interface Entity {
+  /** The kind of entity. `person` is an internal or external user. */
   readonly of: (typeof ENTITY_KINDS)[number];
   /** A certificate or key ID as listed, an internal or external user's address, a domain, or the name of a rule or operator. */
   readonly id: string;

@@ -55,8 +55,8 @@ export async function loadEntityHistory(
     : events.map((event) => ({ event, rule: null }));
 }
 
-function entityStreams(models: ReadModels, { of, id, organisation }: Entity): string[] {
-  switch (of) {
+function entityStreams(models: ReadModels, { of: entityKind, id, organisation }: Entity): string[] {
+  switch (entityKind) {
     case 'certificate':
     case 'key':
       return keyStreams(models, id);
@@ -141,14 +141,9 @@ function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry
     const text =
       rulePosition === 0 ? '' : stringify(rules[rulePosition - 1], { aliasDuplicateObjects: false });
     if (text === previous.text && rulePosition === previous.place) continue;
-    const kind =
-      previous.place === 0
-        ? 'added'
-        : rulePosition === 0
-          ? 'removed'
-          : text === previous.text
-            ? 'moved'
-            : 'changed';
+    let kind: RuleChange['kind'] = text === previous.text ? 'moved' : 'changed';
+    if (previous.place === 0) kind = 'added';
+    else if (rulePosition === 0) kind = 'removed';
     changes.push({ event, rule: { kind, place: rulePosition, before: previous.text, after: text } });
     previous = { text, place: rulePosition };
   }

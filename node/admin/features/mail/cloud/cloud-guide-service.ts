@@ -125,10 +125,10 @@ export function createCloudGuideService(deps: GuideDeps) {
       throw new AdminRefusal('malformed', 'cloud.hostUnknown', { domain });
     },
     /** For Exchange Online. Contains the shared secrets. */
-    async script({ name, what }: { name: string; what: ScriptKind }): Promise<CloudScript> {
+    async script({ name, what: scriptKind }: { name: string; what: ScriptKind }): Promise<CloudScript> {
       const setup = await buildExchangeSetup(name, await cloud.words({ name }));
-      const text = what === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
-      return { fileName: `sealgate-${name}-${what}.ps1`, text };
+      const text = scriptKind === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
+      return { fileName: `sealgate-${name}-${scriptKind}.ps1`, text };
     },
     /** For Google Workspace. Contains the shared secrets. */
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {

@@ -33,8 +33,10 @@ export interface BounceTestRequest {
 
 /** The cloud service's reply to a test bounce sent over the return route. */
 export interface BounceTestResult {
+  /** Whether the cloud service accepted the message. */
   readonly taken: boolean;
   readonly host: string;
+  /** The SMTP reply. */
   readonly answer: string;
   /** What a rejection means, if known. */
   readonly hint?: ReplyHint;

@@ -11,6 +11,7 @@ export type TestDirection = (typeof TEST_DIRECTIONS)[number];
  * - `not-proven`: it arrived, but was not authenticated as coming from this tenant.
  * - `on-its-way`, `waits`: in progress, so check again; `waits` means that a server deferred it.
  * - `sent-back`: bounced by the gateway's own rules, for example because the recipient has no key.
+ * - `held`: quarantined or on hold. `returned`: rejected by a server, or deleted.
  * - `again`: it looped back to the gateway.
  */
 export type TestState =
@@ -47,7 +48,7 @@ export function evaluateTestMessage(test: TestDirection, messages: readonly Mail
     .at(-1);
   const isRefused = lastAttempt !== undefined && lastAttempt.outcome !== 'delivered';
   return {
-    state: testState(test, newest, messages, lastAttempt?.outcome),
+    state: deriveTestState(test, newest, messages, lastAttempt?.outcome),
     spoolId: newest.spoolId,
     atMs: newest.atMs,
     host: lastAttempt?.host ?? '',
@@ -56,7 +57,7 @@ export function evaluateTestMessage(test: TestDirection, messages: readonly Mail
   };
 }
 
-function testState(
+function deriveTestState(
   test: TestDirection,
   newest: MailTrace,
   messages: readonly MailTrace[],

@@ -24,7 +24,7 @@ import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection
 import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
+import { buildDeviceListeners } from '#node/mail/receive/device-listeners.ts';
 import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -65,6 +65,7 @@ export interface AffectedMessages {
   readonly rule: string;
   /** The reply that the client would have received. */
   readonly refusal: string;
+  /** The number of messages. */
   readonly mails: number;
   readonly lastAtMs: number;
 }
@@ -83,6 +84,7 @@ export interface ConnectionRulesChange {
 export interface ConnectionRulesChangeResult {
   readonly done: boolean;
   readonly problems: readonly ConnectionRuleProblem[];
+  /** Recent messages that the new rules would have rejected. */
   readonly missed: readonly AffectedMessages[];
 }
 
@@ -220,10 +222,16 @@ export function parseRulesYaml(source: string): ParsedRules {
   return { problems };
 }
 
+/** The session log and the DNS checks cannot be set in `sealgate.yaml`. */
+function getConfiguredLimit(receive: Settings['receive'], name: LimitName): LimitRow['inSettings'] {
+  if (name === 'sessionLog') return 'none';
+  return name === 'dns' ? null : receive[name];
+}
+
 /** The effective value of each limit and where it comes from. */
 export function limitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
   return LIMIT_NAMES.map((name) => {
-    const configured = name === 'sessionLog' ? 'none' : name === 'dns' ? null : receive[name];
+    const configured = getConfiguredLimit(receive, name);
     const override = limits[name];
     return {
       name,
@@ -244,7 +252,7 @@ export type ConnectionRulesService = ReturnType<typeof createConnectionRulesServ
 
 export function createConnectionRulesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
-  const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
+  const listeners = [...settings.receive.listeners, ...buildDeviceListeners(settings)];
   const listenerEndpoint = (name: string) => {
     const listener = listeners.find((item) => item.name === name);
     return listener ? { localAddress: listener.address, localPort: listener.port } : null;

@@ -43,6 +43,7 @@ export interface MailboxMessage extends MailboxRow {
   readonly statusHeader: string;
   /** Whether the demo recipient can send an encrypted reply. */
   readonly answerable: boolean;
+  /** The message as its recipient would see it. */
   readonly reading: RenderedMessage;
   /** The trace of this message or of the one that caused it; null if there is none. */
   readonly spoolId: string | null;

@@ -22,6 +22,7 @@ export const dkimRouter = router({
     .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.create)),
 
+  /** Looks up the keys' records in DNS. */
   look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ domain, name }))
     .mutation(({ ctx, input }) => ctx.services.dkim.checkRecords(input)),

@@ -55,7 +55,7 @@ export interface DkimState {
 
 export interface RecordLookupResult {
   readonly name: string;
-  /** `unknown`: DNS did not respond. */
+  /** `ours`: the expected key is published. `unknown`: DNS did not respond. */
   readonly found: PublishedKey | 'unknown';
 }
 

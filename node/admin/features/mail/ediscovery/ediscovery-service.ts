@@ -21,7 +21,7 @@ import type {
   ArchiveJob,
   ArchiveResult,
 } from '#node/mail/protect/pipeline/later/archived-message.ts';
-import { addressesOfUser, keysOfAddresses } from '#node/mail/protect/requests/entitled-keys.ts';
+import { collectDecryptKeys, listUserAddresses } from '#node/mail/protect/requests/entitled-keys.ts';
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
 
 const IDLE_TIMEOUT_MS = HOUR_MS;
@@ -108,9 +108,9 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     ): Promise<{ jobId: string }> {
       const digests = parseDigests(Buffer.from(list, 'base64'));
       const findKeys = (names: readonly string[]) =>
-        keysOfAddresses(deps.models, names, domainKeys ? names : []);
+        collectDecryptKeys(deps.models, names, domainKeys ? names : []);
       const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {
-        const names = addressesOfUser(deps.models, custodian);
+        const names = listUserAddresses(deps.models, custodian);
         const { decryptCertificates, decryptOpenPgp } = findKeys(names);
         if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
         throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {

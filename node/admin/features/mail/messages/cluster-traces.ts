@@ -197,7 +197,7 @@ async function searchAll(
   return { rows: rows.map(({ row }) => row), ...page, silent: unreachable };
 }
 
-/** Only later events are known of a message whose trace has expired. */
+/** True if the message's trace has expired, and only later events remain. */
 const isRemnant = ({ received, decided, notice, sent, acts = [] }: MailParts): boolean =>
   !received && !decided && !notice && sent.length === 0 && acts.length === 0;
 

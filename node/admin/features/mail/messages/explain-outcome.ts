@@ -20,6 +20,7 @@ export type OutcomeExplanation =
   | { readonly kind: 'encrypted-before'; readonly rule: string }
   /** None of the rule's methods was available, and the rule allows sending anyway. */
   | { readonly kind: 'not-possible'; readonly missing: readonly string[]; readonly rule: string }
+  /** No rule requires encryption. */
   | { readonly kind: 'not-asked'; readonly rule: string }
   /** Decided by the setting for meeting requests. */
   | { readonly kind: 'meeting'; readonly rule: string }
@@ -27,7 +28,7 @@ export type OutcomeExplanation =
   | { readonly kind: 'inside'; readonly rule: string }
   /** Sent to the decrypt address. Any copies are the results, for the requesting user. */
   | { readonly kind: 'decrypt-request'; readonly rule: string }
-  /** `why` is the code or text from the trace. */
+  /** Quarantined or bounced. `why` is the cause, as a code or text from the trace. */
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
 

@@ -59,12 +59,10 @@ export function countLine(
     // The gateway wrote this line itself, and schema validation would cost more than everything else here.
     const record = JSON.parse(line);
     if (typeof record.atMs !== 'number') return null;
-    const counted =
-      journal === 'receive'
-        ? countReceived(record)
-        : journal === 'send'
-          ? countSent(record)
-          : countDecided(record, isInternalAddress);
+    let counted: LineCounts;
+    if (journal === 'receive') counted = countReceived(record);
+    else if (journal === 'send') counted = countSent(record);
+    else counted = countDecided(record, isInternalAddress);
     return counted && { atMs: record.atMs, transitMs: null, logEntry: null, ...counted };
   } catch {
     return null;
@@ -93,7 +91,9 @@ function countDecided(
     const direction = zone === undefined ? 'unknown' : getDirection(zone, isInternal);
     const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
     const departureProtection = copy === undefined ? 'none' : classifyProtection(copy.protection);
-    return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection} ${OUTCOMES[end]}`;
+    const protection =
+      direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection;
+    return `${direction} ${protection} ${OUTCOMES[end]}`;
   });
   const facts = { spoolId, position, results: [...new Set(results)] };
   const monitored = report.recipients.flatMap(({ reasonCodes, ruleBook: ruleSet }) =>

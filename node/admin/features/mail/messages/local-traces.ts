@@ -108,6 +108,7 @@ export async function openLocalTraces(
   };
 }
 
+/** `of` is the gateway whose replica responds (null for this one), and `moments` are the time keys of the matches. */
 const localResponse = (source: Partial<TraceResponseSource>): TraceResponse => ({
   sources: [{ of: null, moments: [], next: null, mails: [], ...source }],
 });

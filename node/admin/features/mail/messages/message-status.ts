@@ -76,6 +76,7 @@ export function deliveryStatus(attempts: readonly Attempt[]): RecipientStatus {
 interface DecidedRecipient {
   readonly recipient: string;
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
+  /** The cause of a quarantine or bounce. */
   readonly why: string;
   readonly copies: readonly {
     readonly deliverTo: string;

@@ -14,7 +14,7 @@ import { traceQuerySchema, traceResponseSchema } from './trace-query.ts';
 /** Sends a trace query to every gateway in the cluster: directly to this one, and through `peer` to the others. */
 export function createGatewayQuerier(
   local: LocalTraces,
-  others: Pick<PeerProxyClient, 'trace'>,
+  peerClient: Pick<PeerProxyClient, 'trace'>,
   gateways: OtherGateways,
 ): QueryGateways {
   return async (query, timeoutMs) => {
@@ -23,7 +23,7 @@ export function createGatewayQuerier(
       // Earlier versions reject `within`. It only saves work: the caller hides other organisations' mail in any case.
       const compatibleQuery = isOutdated && query.ask === 'find' ? { ...query, within: undefined } : query;
       return {
-        sources: parseSources(await others.trace(node, JSON.stringify(compatibleQuery), timeoutMs)),
+        sources: parseSources(await peerClient.trace(node, JSON.stringify(compatibleQuery), timeoutMs)),
         isOutdated,
       };
     });

@@ -103,5 +103,7 @@ export function createRejectionFilter(request: TraceSearch): (rejection: SmtpRej
 }
 
 /** The rules never see a rejected message, so every one from inside counts as outbound. */
-const rejectionDirection = ({ zone }: SmtpRejection) =>
-  zone === null ? null : zone === 'inside' ? 'outbound' : 'inbound';
+function rejectionDirection({ zone }: SmtpRejection): 'outbound' | 'inbound' | null {
+  if (zone === null) return null;
+  return zone === 'inside' ? 'outbound' : 'inbound';
+}

@@ -76,9 +76,11 @@ async function countKeys(store: Store, gte: string, lt: string): Promise<number>
   const keys = store.keys({ gte, lt, limit: MESSAGES_MAX });
   try {
     let count = 0;
-    for (let batchSize = -1; batchSize !== 0; count += batchSize)
-      batchSize = (await keys.nextv(KEYS_PER_READ)).length;
-    return count;
+    for (;;) {
+      const batch = await keys.nextv(KEYS_PER_READ);
+      if (batch.length === 0) return count;
+      count += batch.length;
+    }
   } finally {
     await keys.close();
   }

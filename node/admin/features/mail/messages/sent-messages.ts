@@ -68,9 +68,10 @@ function toSentRecipient({
   const isLost = !missing && !hasExpired && (status === 'bounced' || status === 'deleted');
   // The sender cannot recall an extra copy that a rule made for another address.
   const ownCopies = copies.filter(({ deliverTo }) => deliverTo === recipient);
+  const sendStatus = end === 'hold' ? 'waiting' : 'sent';
   return {
     address: recipient,
-    status: isLost ? 'not-sent' : end === 'hold' ? 'waiting' : 'sent',
+    status: isLost ? 'not-sent' : sendStatus,
     copies: toOnlineCopies(ownCopies.length > 0 ? ownCopies : copies),
     readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,
     isDeleted: hasExpired,

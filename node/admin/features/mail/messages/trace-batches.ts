@@ -5,7 +5,7 @@
  * therefore buffered for a few chunks. The records of one journal keep their order.
  */
 import type { JournalName } from '#node/storage/trace/journal.ts';
-import { newLinesInStep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { readNewLinesInLockstep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { readTraceLine, type TraceRecord } from './trace-records.ts';
 
 const BUFFERED_CHUNKS_MAX = 8; // About 2,000 messages.
@@ -26,12 +26,12 @@ export function* readTraceBatches(
   let buffered: TraceRecord[] = [];
   let checkpoints: Checkpoints = {};
   let step = 0;
-  for (const chunks of newLinesInStep(folder, journals, from)) {
+  for (const chunks of readNewLinesInLockstep(folder, journals, from)) {
     for (const { journal, lines, checkpoint } of chunks) {
       buffered.push(...lines.flatMap((line) => readTraceLine(journal, line) ?? []));
       checkpoints[journal] = checkpoint;
     }
-    const sent = new Set(buffered.flatMap(({ of, spoolId }) => (of === 'send' ? spoolId : [])));
+    const sent = new Set(buffered.flatMap(({ of: source, spoolId }) => (source === 'send' ? spoolId : [])));
     const isDue = ++step % BUFFERED_CHUNKS_MAX === 0;
     const { records = [], rest = [] } = Object.groupBy(buffered, ({ spoolId }) =>
       isDue || sent.has(spoolId) ? 'records' : 'rest',

@@ -74,26 +74,26 @@ export async function openTraceIndex(
   const database = await openHistoryDatabase<string>(folders.index, { writeBufferSize: WRITE_BUFFER_BYTES });
   const { closing } = database;
   const expireJournals = createJournalExpirer(folders.journals);
-  const writing = new Lock();
+  const writeLock = new Lock();
   let running: Promise<void> | null = null;
 
   /** Only one run at a time. A caller waits for a run that started after its call. */
   async function catchUp(store: Store): Promise<void> {
     if (running) await running.catch(() => {});
-    running ??= writing
+    running ??= writeLock
       .run(() => ingest(store, folders.journals, isInternalAddress, closing))
       .finally(() => {
         running = null;
       });
     await running;
   }
-  const ingestTimer = (): Promise<void> =>
+  const ingestInBackground = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
       if (!closing.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
     });
   // Detached, because closing the database interrupts a long run and waits for it.
   const jobs = startJobs(log, [
-    { name: 'index traces', intervalMs: INGEST_INTERVAL_MS, run: ingestTimer, detached: true },
+    { name: 'index traces', intervalMs: INGEST_INTERVAL_MS, run: ingestInBackground, detached: true },
   ]);
 
   const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
@@ -103,7 +103,7 @@ export async function openTraceIndex(
     for (let next: string | null = ''; next !== null; ) {
       closing.throwIfAborted();
       const after: string = next;
-      next = await writing.run(() => expireMessages(store, expiry, after));
+      next = await writeLock.run(() => expireMessages(store, expiry, after));
     }
     await pruneRejections(store, expiry.beforeMs);
   }

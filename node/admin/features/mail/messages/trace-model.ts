@@ -87,6 +87,7 @@ export interface RecipientTrace {
   readonly status: RecipientStatus;
   /** The pipeline's result. Here `delivered` means only that the message was queued; see `status`. */
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
+  /** The cause of a quarantine or bounce, as a code or text. */
   readonly why: string;
   readonly copies: readonly CopyTrace[];
   readonly acts: readonly QuarantineActionTrace[];
@@ -126,6 +127,7 @@ export interface MailTrace {
     readonly checks: Readonly<Record<'spf' | 'dkim' | 'dmarc' | 'arc', string>> | null;
     /** The sender's key, and `accepted` or why it was not trusted on first use. Absent if that did not apply. */
     readonly firstUse?: { readonly key: string; readonly outcome: string };
+    /** The duration of each pipeline stage, in microseconds. */
     readonly stages: readonly { readonly stage: string; readonly us: number }[];
     readonly recipients: readonly RecipientTrace[];
   } | null;

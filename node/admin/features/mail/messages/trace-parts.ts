@@ -27,16 +27,16 @@ type Lists = Omit<MailParts, 'received' | 'decided' | 'notice'>;
 
 export function withRecords(parts: MailParts, records: readonly TraceRecord[]): MailParts {
   let merged = parts;
-  for (const { of, record } of records) {
-    if (of === 'receive') merged = { ...merged, received: record };
-    if (of === 'protect') merged = applyDecision(merged, record);
-    if (of === 'notice') merged = { ...merged, notice: merged.notice ?? record };
+  for (const { of: source, record } of records) {
+    if (source === 'receive') merged = { ...merged, received: record };
+    if (source === 'protect') merged = applyDecision(merged, record);
+    if (source === 'notice') merged = { ...merged, notice: merged.notice ?? record };
   }
   return withLists(merged, {
-    sent: records.flatMap(({ of, record }) => (of === 'send' ? [record] : [])),
-    acts: records.flatMap(({ of, record }) => (of === 'web' ? [record] : [])),
-    looks: records.flatMap(({ of, record }) => (of === 'look' ? [record] : [])),
-    mailbox: records.flatMap(({ of, record }) => (of === 'mailbox' ? [record] : [])),
+    sent: records.flatMap(({ of: source, record }) => (source === 'send' ? [record] : [])),
+    acts: records.flatMap(({ of: source, record }) => (source === 'web' ? [record] : [])),
+    looks: records.flatMap(({ of: source, record }) => (source === 'look' ? [record] : [])),
+    mailbox: records.flatMap(({ of: source, record }) => (source === 'mailbox' ? [record] : [])),
   });
 }
 

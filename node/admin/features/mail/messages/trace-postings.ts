@@ -66,7 +66,7 @@ export function storedPostings(store: Store, prefix: string, direction: Directio
       while (index < buffered.length && direction.compare(buffered[index] as string, bound) <= 0) index += 1;
       if (index < buffered.length) return buffered[index] as string;
       if (isExhausted) return null;
-      // When the very next entry is wanted, reading on is cheaper than seeking.
+      // For the immediately following entry, a sequential read is cheaper than a seek.
       if (!isStarted || buffered.at(-1) !== bound) {
         keys.seek(prefix + bound);
         count = KEYS_AFTER_SEEK;

@@ -32,6 +32,7 @@ export const traceFilters = {
   from: z.string().max(TEXT_CHARS_MAX).optional(),
   to: z.string().max(TEXT_CHARS_MAX).optional(),
   rule: z.string().max(TEXT_CHARS_MAX).optional(),
+  /** The protection with which a copy left the gateway. */
   left: z.enum(PROTECTION_FILTERS).optional(),
   server: z.string().max(TEXT_CHARS_MAX).optional(),
   /** The sender or a recipient: exactly this address or `@domain`. */
@@ -46,6 +47,7 @@ export const traceFilters = {
   untilMs: z.number().int().nonnegative().optional(),
 };
 
+/** `ask` names the kind of query. */
 export const traceQuerySchema = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('find'),

@@ -57,6 +57,7 @@ const decidedSchema = z.looseObject({
         )
         .optional(),
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
+      /** The cause of a quarantine or bounce. */
       why: z.string(),
       copies: z.array(
         z.object({
@@ -193,6 +194,7 @@ export type MailParts = Readonly<z.infer<typeof mailPartsSchema>>;
 
 export const NO_PARTS: MailParts = { received: null, decided: null, sent: [] };
 
+/** `of` names the record's source: a journal, or a kind of record within one. `look` is a replay of the decision. */
 export type TraceRecord =
   | { readonly of: 'receive'; readonly spoolId: string; readonly record: ReceivedRecord }
   | { readonly of: 'protect'; readonly spoolId: string; readonly record: DecisionRecord }

@@ -321,6 +321,6 @@ async function idFilter(context: SearchContext, word: string): Promise<Filter | 
   }
   if (entries.length === 0) return null;
   if (entries.length > IDS_MAX) return { postings: null, matches: (_, spoolId) => spoolId.startsWith(word) };
-  const timeKeys = entries.map(([item, value]) => toTimeKey(JSON.parse(value) as MailParts, item));
+  const timeKeys = entries.map(([spoolId, value]) => toTimeKey(JSON.parse(value) as MailParts, spoolId));
   return { postings: inMemoryPostings(timeKeys, direction), matches: () => true };
 }

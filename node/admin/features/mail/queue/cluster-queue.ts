@@ -81,7 +81,7 @@ export function createClusterQueue(
   gateways: OtherGateways,
   queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
-  const others = { waiting: queryQueue };
+  const peerClient = { waiting: queryQueue };
 
   /** Gateways running an earlier version reject sorting and paging, so they are queried again with their maximum limit. */
   async function queryLists<Query extends PageQuery, Response>(
@@ -90,7 +90,7 @@ export function createClusterQueue(
     defaultOrder: NonNullable<Query['order']>,
   ): Promise<GatewayList<Response>[]> {
     const { order = defaultOrder, after } = query;
-    const queryNode = (node: string, question: Query) => sendRequest(others, node, request, { question });
+    const queryNode = (node: string, question: Query) => sendRequest(peerClient, node, request, { question });
     const legacyNodes = new Set<string>();
     const responses = await gateways.queryAll(async (node) => {
       const page = await queryNode(node, { ...query, order, after });
@@ -127,7 +127,7 @@ export function createClusterQueue(
     if (gateways.isStandalone || local.some(({ id }) => id === input))
       return resolveShortId(input, local, notFoundText);
     const responses = await gateways.queryAll((node) =>
-      sendRequest(others, node, FIND_CANDIDATES, { where: location, typed: input }),
+      sendRequest(peerClient, node, FIND_CANDIDATES, { where: location, typed: input }),
     );
     const remote = responses.flatMap(({ node, name, response }) =>
       response && 'candidates' in response
@@ -145,7 +145,7 @@ export function createClusterQueue(
     params: NoInfer<Params>,
     timeoutMs = PEER_ACTION_TIMEOUT_MS,
   ): Promise<Response> {
-    const response = await sendRequest(others, node ?? '', request, params, timeoutMs);
+    const response = await sendRequest(peerClient, node ?? '', request, params, timeoutMs);
     if (response === null) throw new AdminRefusal('unavailable', 'queue.ownerNotResponding', { gateway });
     if (isRefusal(response))
       throw new AdminRefusal(response.refused, 'general.named', { name: gateway, problem: response });
@@ -186,7 +186,7 @@ export function createClusterQueue(
       const [local, responses] = await Promise.all([
         localQueue.applyForDomain(request, by),
         gateways.queryAll((node) =>
-          sendRequest(others, node, ACT_ON_DOMAIN, { request, by }, PEER_ACTION_TIMEOUT_MS),
+          sendRequest(peerClient, node, ACT_ON_DOMAIN, { request, by }, PEER_ACTION_TIMEOUT_MS),
         ),
       ]);
       const results = [{ name: gateways.self().name, messages: local }];
@@ -296,8 +296,8 @@ export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
       done: true as const,
       messages: await localQueue.applyForDomain(request, by),
     })),
-    queueHandler(FIND_CANDIDATES, async ({ where: location, typed }) => ({
-      candidates: localQueue.candidates(location, typed).slice(0, CANDIDATES_MAX),
+    queueHandler(FIND_CANDIDATES, async ({ where: location, typed: idPrefix }) => ({
+      candidates: localQueue.candidates(location, idPrefix).slice(0, CANDIDATES_MAX),
     })),
     queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
     queueHandler(GET_PREVIEW, async ({ holdId, by }) => ({ preview: await localQueue.preview(holdId, by) })),

@@ -22,7 +22,7 @@ import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { QuarantinePort } from '#node/mail/protect/quarantine/quarantine-port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
-import { namedRoute } from '#node/mail/routing/mailer-table.ts';
+import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 import {
   type CommandOutcome,
@@ -232,7 +232,7 @@ export function createLocalQueue(
       const result = await runQueueCommand(layout, { command: COMMANDS[act], ...args }, Date.now());
       outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
     }
-    // A message that left just before `retry` got what the operator wanted.
+    // A `retry` counts as successful if the message has just left the queue.
     if (outcome !== 'done' && !(act === 'retry' && outcome === 'too-late'))
       throw new AdminRefusal(...OUTCOME_REFUSALS[outcome]);
   }
@@ -332,7 +332,7 @@ export function createLocalQueue(
       return buildQueuedList(await listWhenJournaled(layout), query, spooled);
     },
     explainRoute(address: string, via?: string) {
-      if (via !== undefined && namedRoute(deps.settings.send.routes, via) === null)
+      if (via !== undefined && findNamedRoute(deps.settings.send.routes, via) === null)
         throw new AdminRefusal('unknown', 'queue.noRoute');
       return explainRoute(deps.settings, address, via);
     },

@@ -21,7 +21,7 @@ function buildCursor(text: string | undefined, atMs: number, id: string): string
 
 export const queuedCursor: CursorGetter<QueuedRow> = (row, field) => {
   const { sender, waiting, lastAnswer, attempts, nextAttemptMs, queuedAtMs, queueId } = row;
-  const number = field === 'attempts' ? attempts : field === 'nextAttemptMs' ? nextAttemptMs : null;
+  const number = { attempts, nextAttemptMs }[field] ?? null;
   const text = number === null ? { sender, recipients: waiting[0], lastAnswer }[field] : toSortable(number);
   return buildCursor(text, queuedAtMs, queueId);
 };

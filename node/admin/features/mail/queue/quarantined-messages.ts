@@ -97,9 +97,11 @@ export function filterQuarantineRows(
           ),
         ),
   );
-  const kinds = QUARANTINE_KINDS.flatMap((item) => {
-    const group = rows.filter((row) => row.kind === item);
-    return group.length === 0 ? [] : [{ kind: item, mails: group.length, oldestMs: group[0]?.heldAtMs ?? 0 }];
+  const kinds = QUARANTINE_KINDS.flatMap((groupKind) => {
+    const group = rows.filter((row) => row.kind === groupKind);
+    return group.length === 0
+      ? []
+      : [{ kind: groupKind, mails: group.length, oldestMs: group[0]?.heldAtMs ?? 0 }];
   });
   return { ...pageAfterCursor(matching, quarantineCursor, query), total: matching.length, kinds };
 }

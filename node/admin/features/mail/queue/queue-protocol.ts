@@ -91,19 +91,19 @@ export type QueueRefusal = z.infer<typeof refusalSchema>;
 const orRefusal = <Shape extends z.ZodRawShape>(shape: Shape) => z.union([refusalSchema, z.object(shape)]);
 
 /** The value comes from another gateway of this cluster, so only this one property is checked. */
-const havingArray = <Value>(property: keyof Value) =>
+const objectWithArray = <Value>(property: keyof Value) =>
   z.custom<Value>((value) => Array.isArray((value as Value | null)?.[property]));
 
 export const LIST_HELD = definePeerRequest(
   'held',
   z.strictObject({ question: quarantineQuerySchema }),
-  orRefusal({ held: havingArray<QuarantineList>('rows') }),
+  orRefusal({ held: objectWithArray<QuarantineList>('rows') }),
 );
 
 export const LIST_QUEUED = definePeerRequest(
   'queued',
   z.strictObject({ question: queuedQuerySchema }),
-  orRefusal({ queued: havingArray<QueuedList>('domains') }),
+  orRefusal({ queued: objectWithArray<QueuedList>('domains') }),
 );
 
 export const ACT_ON_DOMAIN = definePeerRequest(
@@ -112,7 +112,7 @@ export const ACT_ON_DOMAIN = definePeerRequest(
   orRefusal({ done: z.literal(true), messages: z.custom<CommandResult>().nullish() }),
 );
 
-/** Lists the messages that an ID prefix matches. */
+/** Lists the messages whose ID begins with `typed`, in the queue or the quarantine (`held`). */
 export const FIND_CANDIDATES = definePeerRequest(
   'candidates',
   z.strictObject({ where: z.enum(['queued', 'held']), typed: messageIdInput }),
@@ -122,13 +122,13 @@ export const FIND_CANDIDATES = definePeerRequest(
 export const GET_OUTLINE = definePeerRequest(
   'outline',
   z.strictObject({ holdId: messageIdInput }),
-  orRefusal({ outline: havingArray<MailOutline>('parts') }),
+  orRefusal({ outline: objectWithArray<MailOutline>('parts') }),
 );
 
 export const GET_PREVIEW = definePeerRequest(
   'preview',
   z.strictObject({ holdId: messageIdInput, by: actorSchema }),
-  orRefusal({ preview: havingArray<MessagePreview>('parts') }),
+  orRefusal({ preview: objectWithArray<MessagePreview>('parts') }),
 );
 
 export const ACT_ON_MESSAGE = definePeerRequest(

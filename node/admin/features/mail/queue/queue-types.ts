@@ -71,6 +71,7 @@ export interface QueuedQuery extends CursorRequest {
 /** The queued messages for one domain. */
 export interface DomainQueue {
   readonly domain: string;
+  /** The number of messages, of which `stopped` are on hold. */
   readonly mails: number;
   readonly stopped: number;
   readonly oldestMs: number;
@@ -217,6 +218,7 @@ export interface QueueService {
   /** Uses this gateway's settings. */
   explainRoute(address: string, via?: string): Promise<RouteExplanation>;
   actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActionResult>;
+  /** This gateway's quarantined messages. */
   held(): Promise<readonly QuarantineRow[]>;
   listQuarantinedEverywhere(query: QuarantineQuery): Promise<ClusterQuarantineList>;
   outline(holdId: string): Promise<MailOutline>;

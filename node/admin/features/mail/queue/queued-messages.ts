@@ -116,10 +116,10 @@ export function buildQueuedList(
     const { queuedAtMs: oldestMs, held } = state;
     const age = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - oldestMs < hours * HOUR_MS);
     const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === age));
-    for (const item of new Set(selectedDomains)) {
-      const entry = { domain: item, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
-      const existing = domains.get(item);
-      domains.set(item, existing ? mergeDomains(entry, existing) : entry); // Messages are sorted oldest first.
+    for (const recipientDomain of new Set(selectedDomains)) {
+      const entry = { domain: recipientDomain, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
+      const existing = domains.get(recipientDomain);
+      domains.set(recipientDomain, existing ? mergeDomains(entry, existing) : entry); // Messages are sorted oldest first.
     }
   }
   return {

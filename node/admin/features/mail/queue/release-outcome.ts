@@ -56,7 +56,7 @@ async function findOutcome(
   if (requarantined) return toQuarantinedOutcome(requarantined);
 
   const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: [spoolId] });
-  const decision = sources.find(({ of }) => of === null)?.mails[0]?.parts.decided;
+  const decision = sources.find((source) => source.of === null)?.mails[0]?.parts.decided;
   const results = decision?.recipients.filter(
     ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= requestedAtMs,
   );

@@ -62,9 +62,9 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     if (ids.length === 0) return envelopes;
     const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: ids });
     const quarantinedBySpoolId = Map.groupBy(listQuarantineEntries(layout), ({ spoolId }) => spoolId);
-    for (const { of, mails: messages } of sources)
+    for (const { of: replicaOwner, mails: messages } of sources)
       for (const { spoolId, parts } of messages) {
-        const decided = of === null ? parts.decided : null;
+        const decided = replicaOwner === null ? parts.decided : null;
         const { sender } = parts.received ?? decided ?? {};
         if (sender === undefined || envelopes.has(spoolId)) continue;
         const quarantined = new Set(

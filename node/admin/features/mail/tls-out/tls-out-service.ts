@@ -180,15 +180,12 @@ function describeHost(
   }
   const level = effectiveTlsLevel(requirement, route);
   const authentication = getPeerAuthentication(requirement, level);
+  const authenticatedSecurity = authentication === 'certificate' ? 'named' : 'proven';
+  const mechanismWithoutDane = authentication === 'mta-sts' ? 'mta-sts' : '';
   return {
     host,
-    safety:
-      authentication === null
-        ? SECURITY_BY_TLS_LEVEL[level]
-        : authentication === 'certificate'
-          ? 'named'
-          : 'proven',
-    by: requirement.kind === 'dane' ? 'dane' : authentication === 'mta-sts' ? 'mta-sts' : '',
+    safety: authentication === null ? SECURITY_BY_TLS_LEVEL[level] : authenticatedSecurity,
+    by: requirement.kind === 'dane' ? 'dane' : mechanismWithoutDane,
     tlsa: requirement.kind === 'dane' ? requirement.records.map(formatTlsa) : [],
     problem: '',
   };

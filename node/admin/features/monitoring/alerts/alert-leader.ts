@@ -8,11 +8,11 @@ import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
  */
 export async function isAlertLeader(
   cluster: Pick<ClusterPort, 'view' | 'isLeader'>,
-  others: Pick<PeerProxyClient, 'probes'>,
+  peerClient: Pick<PeerProxyClient, 'probes'>,
 ): Promise<boolean> {
   const { mode, self, quorum } = await cluster.view();
   if (mode === 'single' || quorum) return cluster.isLeader('alarms');
-  const probes = await others.probes();
+  const probes = await peerClient.probes();
   if (probes === null) throw new Error('peer is not responding');
   return !probes.some(({ node, report }) => report?.hasQuorum === false && node < self);
 }

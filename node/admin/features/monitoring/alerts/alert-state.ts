@@ -16,7 +16,7 @@ const RESOLVED_RECORDS_MAX = 500; // The admin UI loads the whole history at onc
 
 const severity = z.enum(['red', 'amber']);
 const recordSchema = z.object({
-  /** As last seen. */
+  /** The alert, as last seen. `of` is its scope. */
   alarm: z.object({
     code: z.string(),
     severity,

@@ -26,6 +26,7 @@ export type ChannelRow = Omit<AlertChannel, 'sealed'> & ChannelHealth;
 
 export type PastAlert = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
 
+/** `least` is the minimum severity that the channel receives. */
 export interface ChannelRequest extends Pick<AlertChannel, 'name' | 'kind' | 'least'> {
   /** For a webhook, the full URL. If absent, the current target is kept with its secret and CAs. */
   readonly target?: string | undefined;

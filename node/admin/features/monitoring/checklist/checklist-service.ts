@@ -98,7 +98,8 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
       const { dismissed } = models.goLive;
       return CHECKLIST_ITEMS.map((item) => {
         const problem = problems[item];
-        return { item, state: !problem ? 'done' : dismissed.includes(item) ? 'dismissed' : 'open', problem };
+        if (!problem) return { item, state: 'done', problem };
+        return { item, state: dismissed.includes(item) ? 'dismissed' : 'open', problem };
       });
     },
     dismiss: setDismissed(true),

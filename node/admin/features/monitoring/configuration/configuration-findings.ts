@@ -148,12 +148,12 @@ function domainsUsingRuleSet({ users, policy }: ReadModels, owner: string | null
 /** The gateway registers or removes its built-in server shortly after the settings change. */
 function countWebmailServers({ webmail }: ReadModels, planned: Settings | undefined): number {
   if (!planned) return webmail.servers().length;
-  const others = webmail
+  const otherServers = webmail
     .servers()
     .filter(({ name, isBuiltIn }) => !isBuiltIn || name !== builtInServerName(planned.node));
   const runsBuiltIn =
     planned.webmail?.builtIn === true || (planned.tryOut && planned.hasDemoWebmail === true);
-  return others.length + (runsBuiltIn ? 1 : 0);
+  return otherServers.length + (runsBuiltIn ? 1 : 0);
 }
 
 function senderDomain({ models, nowMs }: Deps, domain: string): SenderDomain {

@@ -118,8 +118,10 @@ function applyMailboxRecord(
 export const isAwaitingDelivery = ({ outgoing, departures }: CountedMessage, sinceMs: number): boolean =>
   Object.entries(outgoing).some(([key, { atMs }]) => atMs > sinceMs && departures[key] === undefined);
 
-const exposureRank = ({ method }: ReportEntry): number =>
-  isEncrypted(method) ? 0 : method === 'tls' ? 1 : 2;
+function exposureRank({ method }: ReportEntry): number {
+  if (isEncrypted(method)) return 0;
+  return method === 'tls' ? 1 : 2;
+}
 
 export function toReportEntries({
   incoming,

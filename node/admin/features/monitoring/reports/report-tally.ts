@@ -21,7 +21,11 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
-import { isRotatedAway, newLinesInStep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import {
+  isRotatedAway,
+  readNewLinesInLockstep,
+  type TailCheckpoint,
+} from '#node/storage/trace/journal-tail.ts';
 import { isNoticeTraceId } from '#node/storage/trace/notice-trace.ts';
 import {
   applyTraceRecord,
@@ -120,14 +124,14 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     if (progress.prunedUntilMs > Date.now()) progress.prunedUntilMs = 0; // The clock was ahead.
     const lostAfterMs = progress.newestMs;
     let hasLostLines = isRotatedAway(layout.trace, 'protect', progress.tails.protect);
-    for (const pieces of newLinesInStep(layout.trace, COUNTED_JOURNALS, progress.tails)) {
+    for (const chunks of readNewLinesInLockstep(layout.trace, COUNTED_JOURNALS, progress.tails)) {
       if (isClosing) return;
-      for (const { journal, checkpoint } of pieces) progress.tails[journal] = checkpoint;
-      const records = pieces
+      for (const { journal, checkpoint } of chunks) progress.tails[journal] = checkpoint;
+      const records = chunks
         .flatMap(({ journal, lines }) => lines.flatMap((line) => readTraceLine(journal, line) ?? []))
         .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
-      for (const { of, record } of records) {
-        if (of !== 'protect') continue;
+      for (const { of: source, record } of records) {
+        if (source !== 'protect') continue;
         if (hasLostLines && record.atMs > lostAfterMs)
           progress.gaps.push({ fromMs: lostAfterMs, untilMs: record.atMs });
         hasLostLines = false;

@@ -8,7 +8,7 @@ import type { ClusterSummary, MemberSummary } from '#node/admin/features/system/
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 
-const DRIFT_CRITICAL_MS = 5 * MINUTE_MS; // From here on, CRLs and OCSP responses are rejected.
+const DRIFT_CRITICAL_MS = 5 * MINUTE_MS; // With more drift, CRLs and OCSP responses are rejected.
 const OFFLINE_CRITICAL_MS = 6 * HOUR_MS; // Time to repair or recover before mail begins to wait.
 
 /** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */
@@ -71,7 +71,7 @@ function takeoverAlerts({ condition, members }: ClusterSummary, copies: ShadowCo
     alerts.push(createAlert('amber', 'mails-taken-over', { count: takenOver, names }));
   }
   if (!NO_MAJORITY_CONDITIONS.includes(condition) || takeover?.outlook === 'done') return alerts;
-  // For the first seconds of the voter's silence, the standby does not know yet whether it will take over.
+  // Just after the voter stops responding, the standby does not know yet whether it will take over.
   if (condition === 'pair-apart' && takeover === null) return alerts;
   for (const { node, name, alive } of members) {
     const count = heldFor.find((entry) => entry.node === node)?.messages ?? 0;
@@ -124,7 +124,7 @@ function clockAlerts(members: readonly MemberSummary[]): Alert[] {
 /** With unit symbols, which need no translation. */
 function formatDifference(ms: number): string {
   if (ms >= 3 * DAY_MS) return `${Math.round(ms / DAY_MS)} d`;
-  return ms >= 3 * HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.round(ms / 60_000)} min`;
+  return ms >= 3 * HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.round(ms / MINUTE_MS)} min`;
 }
 
 /** The cluster's status reports these in more detail, or they are about the past. */

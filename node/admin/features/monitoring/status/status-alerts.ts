@@ -4,7 +4,7 @@
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { formatReason, reason as reasonOf } from '#domain/policy/reasons.ts';
+import { reason as createReason, formatReason } from '#domain/policy/reasons.ts';
 import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
@@ -17,14 +17,16 @@ import { webmailAlerts } from './webmail-health.ts';
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
 const QUEUE_OLD_MS = HOUR_MS; // Longer than greylisting lasts (RFC 6647 §5).
-const REVOCATION_FAILED = formatReason(reasonOf('step.revocation-unknown', { cause: '' })).trim();
+const REVOCATION_FAILED = formatReason(createReason('step.revocation-unknown', { cause: '' })).trim();
 /** The causes of `mails-waiting` that have texts of their own. */
 const WAIT_CAUSES = { reader: READER_NOT_STARTED, revocation: REVOCATION_FAILED, scan: SCAN_PENDING };
 
 /** Critical ones first. */
 export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   const alerts: Alert[] = [];
-  const raise = (...args: Parameters<typeof createAlert>): void => void alerts.push(createAlert(...args));
+  const raise = (...args: Parameters<typeof createAlert>): void => {
+    alerts.push(createAlert(...args));
+  };
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
       raise(getMailFlowRole(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
@@ -79,9 +81,9 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     const code = seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken';
     raise('amber', code, { taken, limit: limit ?? 0 });
   }
-  for (const { code, ...facts } of status.directories)
+  for (const { code, ...params } of status.directories)
     raise(code === 'directory-stale' || code === 'directory-secret-expired' ? 'red' : 'amber', code, {
-      ...facts,
+      ...params,
     });
   for (const { code, name, untilMs } of status.authorities) {
     raise('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });

@@ -161,22 +161,22 @@ function cached<T>(compute: () => T): () => T {
 }
 
 /** Why a message waits for the password of a PDF or webmail mailbox. The messenger is a service such as an SMS gateway. */
-const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
+const PDF_WAIT_REASONS: Readonly<Record<PdfWait['why'], (subject: string) => string>> = {
   registration: () => '', // Waiting for the recipient; there is nothing to fix.
   quorum: (subject) => `the password for ${subject} cannot be generated while the event log is read-only`,
   messenger: (subject) => `the delivery service (messenger) has not accepted the password for ${subject} yet`,
 };
 
 const formatWaitReason = ({ why, isMailbox }: PdfWait): string =>
-  PDF_WAITS[why](isMailbox ? 'a webmail mailbox' : 'a PDF');
+  PDF_WAIT_REASONS[why](isMailbox ? 'a webmail mailbox' : 'a PDF');
 
 /** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
 function withPdfWaits(
   pipeline: PipelineState,
   quarantineEntries: ReturnType<typeof listQuarantineEntries>,
 ): PipelineState {
-  const reasons = quarantineEntries.flatMap(({ metadata: details }) =>
-    details?.pdfWait ? [formatWaitReason(details.pdfWait)] : [],
+  const reasons = quarantineEntries.flatMap(({ metadata }) =>
+    metadata?.pdfWait ? [formatWaitReason(metadata.pdfWait)] : [],
   );
   const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
   const waits = counts.flatMap(([reason, group = []]) =>

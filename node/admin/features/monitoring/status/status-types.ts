@@ -27,6 +27,7 @@ export interface GatewayStatus {
   readonly node: string;
   readonly hostname: string;
   readonly version: string;
+  /** Whether the gateway runs in demo mode. */
   readonly tryOut: boolean;
   /** Entries in `sealgate.yaml` that have no effect, as of the admin server's start. */
   readonly ignoredSettings: readonly IgnoredSetting[];

@@ -1,4 +1,4 @@
-/** Webmail's part of the status: the state of its servers, the messages waiting for them, and their alerts. */
+/** The webmail section of the status: server states, waiting messages and alerts. */
 
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';

@@ -71,6 +71,7 @@ export interface PdfPairDetail extends PdfPairRow {
     readonly sinceMs: number;
     readonly untilMs: number | null;
     readonly expiresAtMs: number | null;
+    /** Whether the password has been delivered. */
     readonly handedOver: boolean;
   }[];
 }

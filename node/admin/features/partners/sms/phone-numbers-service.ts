@@ -32,17 +32,18 @@ export interface PhoneNumberRow {
   /** In international form. */
   readonly number: string;
   readonly source: 'operator' | 'sender' | 'directory';
-  /** The sender who gave it in a subject. */
+  /** The sender who supplied the number in a subject line. */
   readonly sender: string | null;
   /** Null for a number from a directory. */
   readonly sinceMs: number | null;
 }
 
 export interface NumberImport {
-  /** In a dry run, those that would be imported. */
+  /** The number of imported rows; in a dry run, the number that would be imported. */
   readonly imported: number;
-  /** The same number is already stored. */
+  /** The number of rows whose phone number is already stored. */
   readonly known: number;
+  /** The rows that were not imported; `why` is the reason. */
   readonly rejected: readonly { readonly line: number; readonly why: string }[];
 }
 

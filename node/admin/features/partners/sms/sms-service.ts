@@ -19,7 +19,10 @@ export interface SmsState {
   readonly hasSecret: boolean;
 }
 
-/** `accepted`: by the provider. `queued`: as a message to the provider. Neither proves that the SMS has arrived. */
+/**
+ * `accepted`: by the provider. `queued`: as a message to the provider. Neither proves that the SMS has arrived.
+ * `why` is the reason for a failure.
+ */
 export type SmsTestResult =
   | { readonly outcome: 'accepted' | 'queued' | 'limited' }
   | { readonly outcome: 'failed'; readonly why: string };

@@ -12,7 +12,7 @@ const POLL_MS = 250;
 export const isResponding = (state: WebmailServerState | undefined): state is WebmailServerState =>
   state !== undefined && (state.problem === null || ['full', 'damaged'].includes(state.problem.kind));
 
-/** Why the mailboxes of this server are not known to be on one of the `remaining` ones. Null if they are. Pure. */
+/** Returns null if a `remaining` server has a copy of this server's mailboxes, or else the problem. Pure. */
 export function findOnlyCopyProblem(
   name: string,
   remaining: readonly string[],
@@ -40,7 +40,7 @@ export async function requireOtherCopy(
 ): Promise<void> {
   const remaining = models.webmail.servers().flatMap(({ name }) => (leaving.includes(name) ? [] : name));
   const deadlineMs = performance.now() + CATCH_UP_TIMEOUT_MS;
-  for (; ; await sleep(POLL_MS)) {
+  while (true) {
     const states = readWebmailState(layout).servers;
     const [problem] = leaving.flatMap((name) => findOnlyCopyProblem(name, remaining, states) ?? []);
     if (problem === undefined) return;
@@ -48,5 +48,6 @@ export async function requireOtherCopy(
       remaining.length === 0 && leaving.every((name) => states.some((row) => row.name === name));
     if (isFinal || performance.now() > deadlineMs)
       throw new AdminRefusal('not-allowed', 'webmail.override', { problem, command: overrideCommand });
+    await sleep(POLL_MS);
   }
 }

@@ -115,7 +115,7 @@ async function registerServer(
   saveState(deps, { removals });
 }
 
-/** As after the restore of a backup in which the server's folder and the event log disagree. */
+/** Happens after restoring a backup in which the server's folder and the event log disagree. */
 function hasForgottenGateways({ layout, nowMs }: Deps, { name, since }: NamedWebmailServer): boolean {
   const state = readWebmailState(layout).servers.find((server) => server.name === name);
   return (

@@ -31,9 +31,9 @@ import {
 import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
-  accountHistory,
   closeAccount,
   listAccounts,
+  loadAccountHistory,
   removeTwoFactor,
   reopenAccount,
   resetAccount,
@@ -53,7 +53,7 @@ export interface WebmailServerRow {
   readonly host: string;
   readonly port: number;
   readonly sinceMs: number;
-  /** It runs on a gateway, which has registered it. */
+  /** Whether the server runs on a gateway, which registered it. */
   readonly isBuiltIn: boolean;
   /** The server's health as seen by this gateway; null if it was just added. */
   readonly health: Omit<WebmailServerState, 'name'> | null;
@@ -76,6 +76,7 @@ export interface MessageStatistics {
   /** Number of webmail messages, counted once per recipient. */
   readonly letters: number;
   readonly readWithinDay: number;
+  /** Number of messages that got a reply. */
   readonly answered: number;
 }
 
@@ -120,9 +121,9 @@ const REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', Pl
   withdrawn: 'webmail.alreadyWithdrawn',
 };
 
-type AddedSetting = 'senderControl' | 'shortPasswords';
-type PolicyInput = Omit<WebmailPolicy, AddedSetting> & {
-  readonly [name in AddedSetting]?: boolean | undefined;
+type OptionalSetting = 'senderControl' | 'shortPasswords';
+type PolicyInput = Omit<WebmailPolicy, OptionalSetting> & {
+  readonly [name in OptionalSetting]?: boolean | undefined;
 };
 
 export type WebmailService = ReturnType<typeof webmailService>;
@@ -178,8 +179,10 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     const { mail } = await traces.get(spoolId);
     const isRecipient = (address: string): boolean => addressKey(address) === recipientKey;
     const onlineCopies = toOnlineCopies(
-      (mail?.decision?.recipients ?? []).flatMap((item) =>
-        isRecipient(item.recipient) ? item.copies : item.copies.filter((copy) => isRecipient(copy.deliverTo)),
+      (mail?.decision?.recipients ?? []).flatMap((entry) =>
+        isRecipient(entry.recipient)
+          ? entry.copies
+          : entry.copies.filter((copy) => isRecipient(copy.deliverTo)),
       ),
     );
     const addressedCopies = onlineCopies.filter(({ address }) => isRecipient(address));
@@ -215,7 +218,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     },
     /** Newest first. */
     history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
-      (await accountHistory(deps, parseAddressInput(address)).catch(throwRefusal)).reverse(),
+      (await loadAccountHistory(deps, parseAddressInput(address)).catch(throwRefusal)).reverse(),
     /** Existing messages remain readable. */
     resetPassword: ({ address }: { address: string }, actor: Actor) =>
       withNewPassword(resetAccount, address, actor),

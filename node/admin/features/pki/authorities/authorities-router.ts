@@ -27,7 +27,7 @@ const toKeyFileRequest = ({ base64, password }: z.infer<typeof keyFileSchema>) =
   password,
 });
 
-/** For procedures about CAs that the pages for users' certificates need too. */
+/** Access for CA procedures that the user certificate pages also call. */
 const SHARED_ACCESS = {
   access: 'authorities',
   roles: ['ca-operator', 'user-operator'],
@@ -45,6 +45,7 @@ export const authoritiesRouter = router({
   list: readAuthorities.query(({ ctx }) => ctx.services.authorities.list()),
 
   createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    // `people` is the CA that issues user certificates.
     .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
     .mutation(forwardTo((services) => services.authorities.createIssuing)),
 

@@ -53,7 +53,9 @@ export interface AuthorityRow {
   readonly key: 'here' | 'away';
   /** Number of currently valid certificates that it has issued. */
   readonly inUse: number;
+  /** The CRL distribution point. */
   readonly listUrl: string;
+  /** The current CRL; `lines` is its number of entries. */
   readonly list: { readonly number: number; readonly nextUpdateMs: number; readonly lines: number } | null;
 }
 
@@ -68,6 +70,7 @@ export interface UndecidedAuthority {
   readonly notAfterMs: number;
   /** Some addresses that signed with its certificates, most recent first. */
   readonly addresses: readonly string[];
+  /** Number of signed messages in which it was seen. */
   readonly mails: number;
   readonly firstAtMs: number;
   readonly lastAtMs: number;
@@ -109,16 +112,16 @@ export function createTrustDecisionMethods(deps: AuthoritiesDeps) {
     /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, actor: Actor) {
       const undecidedCas = await listUndecided(deps);
-      const candidates = undecidedCas.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
-      const { item } = resolveShortId(id, candidates, 'ca.notUndecided');
-      const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, actor, 0);
+      const candidates = undecidedCas.map((ca) => ({ id: `smime/${ca.sha256}`, recipients: [], ca }));
+      const { ca } = resolveShortId(id, candidates, 'ca.notUndecided');
+      const entry = await importCertificate(deps, readCertificate(fromBase64Url(ca.der)), null, actor, 0);
       if (entry.outcome === 'refused')
         throw new AdminRefusal(
           'not-allowed',
           quotedText({ message: entry.note, messageCode: entry.noteCode }),
         );
       await awaitReadModels(deps);
-      const stored = deps.models.certificates.get(item.sha256);
+      const stored = deps.models.certificates.get(ca.sha256);
       if (!stored) throw new Error('the imported CA is missing from the read model');
       await trustCertificate(deps, stored, trust, actor);
     },
@@ -138,7 +141,8 @@ function listPrivateAuthorities(deps: ServiceDeps): PrivateAuthority[] {
     const isAnchor = models.authorities.anchor(sha256)?.status === 'trusted';
     if (!isAnchor && isDistrustedRoot(models.publicRoots.store, stored.facts.publicKeySha256)) return [];
     if (!isAnchor && (stored.origin !== 'operator' || isTrustedAuthority(models, stored))) return [];
-    return toRows(notAfterMs < effectiveNowMs(deps) ? 'expired' : isAnchor ? 'trusted' : 'untrusted');
+    if (notAfterMs < effectiveNowMs(deps)) return toRows('expired');
+    return toRows(isAnchor ? 'trusted' : 'untrusted');
   });
 }
 
@@ -158,11 +162,13 @@ async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promis
     ({ sources }) => sources ?? [],
   );
   const bySha256 = new Map<string, SeenAuthority>();
-  for (const item of gatewaySources.flatMap(({ authorities = [] }) => authorities)) {
-    const existing = bySha256.get(item.sha256);
-    bySha256.set(item.sha256, existing ? mergeSightings(existing, item) : item);
+  for (const sighting of gatewaySources.flatMap(({ authorities = [] }) => authorities)) {
+    const existing = bySha256.get(sighting.sha256);
+    bySha256.set(sighting.sha256, existing ? mergeSightings(existing, sighting) : sighting);
   }
-  return [...bySha256.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+  return [...bySha256.values()]
+    .filter((sighting) => !isDecided(sighting))
+    .sort((a, b) => b.lastAtMs - a.lastAtMs);
 }
 
 /** Merges what two gateways have seen of one CA. */
@@ -324,7 +330,7 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
       name: commonName(subject),
       issuer: commonName(issuer),
       purpose,
-      issues: (['people', 'servers'] as const).filter((item) => state[item] === authorityId),
+      issues: (['people', 'servers'] as const).filter((candidate) => state[candidate] === authorityId),
       notAfterMs: notAfter,
       revoked: models.certificates.get(sha256)?.status === 'revoked',
       key: keyIsAway ? 'away' : 'here',

@@ -23,7 +23,7 @@ import { readAuthorities } from './authorities-router.ts';
 const domain = line(253).min(1);
 const perMinute = z.number().int().min(1).max(10_000).nullable().default(null);
 
-const profile = z.strictObject({
+const profileSchema = z.strictObject({
   validityDays: z.number().int().min(VALIDITY_DAYS_MIN).max(VALIDITY_DAYS_MAX),
   key: z.enum(USER_KEY_TYPES),
   certificates: z.enum(['one', 'two']),
@@ -47,6 +47,7 @@ const planSchema = z.strictObject({
   scope: reissueScopeSchema,
   keepKeys: z.boolean().default(false),
   revoke: z.enum(['at-once', 'at-end', 'never']).default('at-end'),
+  /** The CRL reason code for the replaced certificates. `reason` is the operator's note for the audit log. */
   why: z
     .enum(['unspecified', 'keyCompromise', 'cACompromise', 'affiliationChanged', 'superseded'])
     .default('superseded'),
@@ -59,7 +60,7 @@ export const issuanceRouter = router({
   profiles: readAuthorities.query(({ ctx }) => ctx.services.issuance.profiles()),
 
   setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, profile, reason: optionalReason }))
+    .input(z.strictObject({ domain, profile: profileSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.setProfile)),
 
   removeProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })

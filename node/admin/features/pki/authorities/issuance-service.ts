@@ -30,14 +30,16 @@ export interface ProfileRow {
 export interface ReissueProgress {
   readonly state: Exclude<Reissue['status'], 'none'>;
   readonly plan: ReissuePlan;
+  /** Number of users in scope. */
   readonly people: number;
+  /** Number of users whose certificates have been reissued. */
   readonly done: number;
   readonly begunAtMs: number;
   readonly endedAtMs: number | null;
   /** Whether it is paused after the first stage for review. */
   readonly afterFirst: boolean;
   readonly cancelled: boolean;
-  /** Filled in when the reissue ends. */
+  /** The users that failed, with the reason in `why`. Filled in when the reissue ends. */
   readonly failed: readonly { readonly address: string; readonly why: string }[];
 }
 

@@ -36,12 +36,12 @@ const DEFAULTS: Readonly<Record<ExternalIssuer['protocol'], OrderPolicy>> = {
   digicert: { autoRevoke: true, ordersPerMonth: 100 },
 };
 
-/** Omits fields that have their default value, for the same reason. */
+/** Omits fields that have their default value, so that gateways of an earlier release can read the result. */
 export function resolveOrderPolicy(
   { externalIssuing }: OrderDeps['models'],
   change: PolicyChange & Connection,
 ): { [Field in keyof PolicyChange & string]: OrderPolicy[Field] } {
-  const existing = externalIssuing.issuers.find((item) => isSameIssuer(item, change));
+  const existing = externalIssuing.issuers.find((issuer) => isSameIssuer(issuer, change));
   const before =
     existing?.protocol === change.protocol ? existing : { ...DEFAULTS[change.protocol], ...existing };
   const { ordersPerMonth = before.ordersPerMonth, whilePending = before.whilePending } = change;
@@ -55,7 +55,7 @@ export function resolveOrderPolicy(
 }
 
 export interface OrderForecast {
-  /** Includes users about whom the directory has not responded yet. */
+  /** Includes users whose directory lookup is still pending. */
   readonly orders: number;
   /** How many of them would have to wait for a later month or a higher limit. */
   readonly overLimit: number;
@@ -80,7 +80,7 @@ export async function forecastOrders(
     trust: null,
     ...resolveOrderPolicy(models, connection),
   };
-  const issuers = draft ? [...connected.filter((item) => !isSameIssuer(item, draft)), draft] : connected;
+  const issuers = draft ? [...connected.filter((issuer) => !isSameIssuer(issuer, draft)), draft] : connected;
   const users = reissue
     ? [...usersToReissue(models, reissue, Infinity, issuedAt)]
     : [...models.users.people()].filter((user) => needsOrder(models, user, atMs, issuers));
@@ -95,7 +95,7 @@ export async function forecastOrders(
     return issuer && isEligibleForOrder(issuer, user) && (!draft || issuer === draft) ? [issuer] : [];
   });
   let overLimit = 0;
-  for (const [issuer, { length }] of Map.groupBy(chosenIssuers, (item) => item)) {
+  for (const [issuer, { length }] of Map.groupBy(chosenIssuers, (chosen) => chosen)) {
     if (issuer?.ordersPerMonth === undefined) continue;
     const remaining = Math.max(
       0,

@@ -67,11 +67,11 @@ export async function buildIssuer(
 
   // Reuse a secret only for the servers it was entered for, so that it never leaks to another.
   const existing = models.externalIssuing.issuers.find(
-    (item) =>
-      isSameIssuer(item, input) &&
-      item.protocol === protocol &&
-      item.url === url &&
-      item.challengeUrl === challengeUrl,
+    (candidate) =>
+      isSameIssuer(candidate, input) &&
+      candidate.protocol === protocol &&
+      candidate.url === url &&
+      candidate.challengeUrl === challengeUrl,
   );
   const seal: Seal = (secret) => sealPassword(keys, secret).catch(throwRefusal);
   const hasSecret = input.user === null && connector.settings.secret !== undefined;

@@ -21,17 +21,17 @@ const domain = line(253).min(1);
 
 const group = line(200).min(1).optional();
 
-const connection = { domain, group, protocol: z.enum(ISSUER_PROTOCOLS), url: line(500).min(1) };
+const connectionFields = { domain, group, protocol: z.enum(ISSUER_PROTOCOLS), url: line(500).min(1) };
 
-const policy = {
+const policyFields = {
   ordersPerMonth: z.number().int().min(1).max(1_000_000).nullish(),
   whilePending: z.enum(['internal-ca', 'wait']).optional(),
   orderFor: z.enum(['senders', 'known-senders', 'known-users']).optional(),
   autoRevoke: z.boolean().optional(),
 };
 
-const settings = {
-  ...connection,
+const settingsFields = {
+  ...connectionFields,
   user: line(200).min(1).nullable().default(null),
   password: z.string().min(1).max(500).optional(),
   contact: line(320).min(3).nullable().default(null),
@@ -48,19 +48,19 @@ export const issuersRouter = router({
   list: readAuthorities.query(({ ctx }) => ctx.services.issuers.list()),
 
   set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', exposes: 'change-trust' })
-    .input(z.strictObject({ ...settings, ...policy, reason }))
+    .input(z.strictObject({ ...settingsFields, ...policyFields, reason }))
     .mutation(forwardTo((services) => services.issuers.set)),
 
   /** Changes nothing, but is a mutation because it signs in to the CA. */
   test: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', costly: true })
-    .input(z.strictObject(settings))
+    .input(z.strictObject(settingsFields))
     .mutation(({ ctx, input }) => ctx.services.issuers.test(input)),
 
   forecast: read({ access: 'authorities', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
       z.strictObject({
         reissue: reissueScopeSchema.optional(),
-        connection: z.strictObject({ ...connection, ...policy }).optional(),
+        connection: z.strictObject({ ...connectionFields, ...policyFields }).optional(),
       }),
     )
     .query(({ ctx, input }) => ctx.services.issuers.forecast(input)),

@@ -219,7 +219,8 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
   const selected = { product, organisationId, fingerprint: issuer.fingerprint };
   const unofferedSetting = LISTED_SETTINGS.find(
     (setting) =>
-      selected[setting] && !choices.some((item) => item.setting === setting && item.id === selected[setting]),
+      selected[setting] &&
+      !choices.some((choice) => choice.setting === setting && choice.id === selected[setting]),
   );
   const problem = unofferedSetting
     ? `the CA does not offer the ${settingLabel(unofferedSetting).message} ${selected[unofferedSetting]}`
@@ -240,10 +241,10 @@ function toRow({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     const problem = describeProblem(request);
     return problem === '' ? [] : [{ address, why: problem }];
   });
-  const isValid = (item: (typeof issuerRequests)[number][1]): boolean =>
-    item.status === 'answered' &&
-    item.notAfter > nowMs() &&
-    models.certificates.get(item.certificate)?.status === 'known';
+  const isValid = (request: ExternalRequest): boolean =>
+    request.status === 'answered' &&
+    request.notAfter > nowMs() &&
+    models.certificates.get(request.certificate)?.status === 'known';
   return {
     domain,
     protocol,

@@ -54,7 +54,7 @@ import {
 import { loadOpenPgpCapabilities, loadOpenPgpKeys } from './lazy-openpgp.ts';
 
 export interface ImportPurpose {
-  /** The file contains domain keys, for these domains or, if there are none, for those that the keys name. */
+  /** Set to import domain keys for these domains. If empty, the domains are taken from the keys. */
   readonly domains?: readonly string[];
   readonly trustsRoots?: boolean;
   /** The operator may not manage users' keys, so a file that contains any is rejected. */
@@ -134,7 +134,9 @@ async function trustRoots(
   actor: Actor,
   isPreview: boolean,
 ): Promise<ImportEntry[]> {
-  const byId = new Map(readableCertificates(parsed).map((item) => [`smime/${item.sha256}`, item]));
+  const byId = new Map(
+    readableCertificates(parsed).map((certificate) => [`smime/${certificate.sha256}`, certificate]),
+  );
   const result: ImportEntry[] = [];
   for (const entry of entries) {
     const certificate = byId.get(entry.id ?? '');
@@ -143,7 +145,7 @@ async function trustRoots(
   return result;
 }
 
-/** A file's private keys or, if it has none, its public ones, without the CAs that accompany them. */
+/** Returns the file's private keys or, if it has none, its public keys. Omits the CAs of their chains. */
 async function findDomainKeys(
   deps: ServiceDeps,
   parsed: ParsedImport,
@@ -159,18 +161,26 @@ async function findDomainKeys(
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
   const candidates = [
     ...new Map(
-      [...readableCertificates(parsed), ...storedCertificates].map((item) => [item.sha256, item]),
+      [...readableCertificates(parsed), ...storedCertificates].map((certificate) => [
+        certificate.sha256,
+        certificate,
+      ]),
     ).values(),
   ];
-  const leaves = candidates.some((item) => !isCa(item))
-    ? candidates.filter((item) => !isCa(item))
+  const leaves = candidates.some((certificate) => !isCa(certificate))
+    ? candidates.filter((certificate) => !isCa(certificate))
     : candidates;
   const certificates =
     ownKeyHashes.length > 0
-      ? candidates.filter((item) => ownKeyHashes.includes(item.publicKeySha256))
+      ? candidates.filter((certificate) => ownKeyHashes.includes(certificate.publicKeySha256))
       : leaves;
-  const keys = certificates.map((item) =>
-    toSmimeDomainKey(previewCertificate(deps, item, atMs), item, ownKeyHashes.length > 0, listedDomains),
+  const keys = certificates.map((certificate) =>
+    toSmimeDomainKey(
+      previewCertificate(deps, certificate, atMs),
+      certificate,
+      ownKeyHashes.length > 0,
+      listedDomains,
+    ),
   );
   const isOwn = parsed.ownOpenPgp.length > 0;
   for (const key of isOwn ? parsed.ownOpenPgp.map(({ keyData }) => keyData.publicKey) : parsed.partnerKeys) {
@@ -284,7 +294,9 @@ async function parseImportFile(deps: ServiceDeps, request: ImportRequest): Promi
 const hasUserKeys = (parsed: ParsedImport): boolean =>
   parsed.smime.some(({ keys }) => keys.length > 0) ||
   parsed.ownOpenPgp.length + parsed.partnerKeys.length > 0 ||
-  readableCertificates(parsed).some((item) => !toCertificateFacts(item, null).usages.includes('ca'));
+  readableCertificates(parsed).some(
+    (certificate) => !toCertificateFacts(certificate, null).usages.includes('ca'),
+  );
 
 async function importSmime(
   deps: ServiceDeps,
@@ -414,7 +426,8 @@ async function selectBestOpenPgpKey(
   }
   const [best] = candidates.sort((a, b) => {
     const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
-    return index < 0 ? 0 : a.rank[index]! < b.rank[index]! ? 1 : -1;
+    if (index < 0) return 0;
+    return a.rank[index]! < b.rank[index]! ? 1 : -1;
   });
   if (!best || best.openPgp.keyId === models.users.findEnrolled(address)?.openPgp?.keyId) return null;
   return { type: 'EquipWithOpenPgp', openPgp: best.openPgp, at: actor.atMs };

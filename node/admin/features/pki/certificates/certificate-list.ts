@@ -41,7 +41,7 @@ export async function listCertificates(
 ): Promise<Page<CertificateRow>> {
   const { kind, technology } = request;
   const isMatch = buildMatcher(request.search);
-  // Names are sorted by the part that the list shows. Without an order, that work is saved.
+  // Names are sorted by the part that the list shows. This is skipped if no order is requested.
   const commonName = (name: string): string =>
     (request.order && /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1]) || name;
   const newest = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);

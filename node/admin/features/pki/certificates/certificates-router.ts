@@ -1,7 +1,6 @@
 /**
  * Procedures for keys and certificates: search, import, export, trust and revocation. `look` previews an import,
- * `endings` lists expiries. A tag mark is the subaddress separator,
- * such as `+`.
+ * `endings` lists expiries. A tag mark is the subaddress separator, such as `+`.
  */
 
 import { TRPCError } from '@trpc/server';
@@ -248,6 +247,7 @@ export const certificatesRouter = router({
     .input(
       z.strictObject({
         id,
+        /** The CRL reason code. `reason` is the operator's note for the audit log. */
         why: z.enum(REVOCATION_REASONS),
         reason,
       }),

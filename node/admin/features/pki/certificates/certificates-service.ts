@@ -49,13 +49,13 @@ import { createKeys, renewOwnKey } from './create-keys.ts';
 import { listFirstUseKeys, listFirstUseSettings, setFirstUse } from './first-use.ts';
 import { assignKey, getKeyReach, setSubaddressSeparator } from './key-assignments.ts';
 import { findRecoverableKeys, recoverKeys } from './key-recovery.ts';
-import { listOwnerKeys } from './keys-of-owner.ts';
 import {
   findCertificate,
   fingerprintFromId,
   isTrustedAuthority,
   listOwnAuthorities,
 } from './known-certificates.ts';
+import { listOwnerKeys } from './owner-keys.ts';
 import { chooseProfile, listPartnerCapabilities } from './partner-profiles.ts';
 import { exportPrivateKey, isHsmKey } from './private-export.ts';
 import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
@@ -84,8 +84,8 @@ export function certificatesService(deps: CertificatesDeps) {
     const nowMs = effectiveNowMs(deps);
     const undecided = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
     const isListed = ({ facts }: KnownCertificate): boolean =>
-      facts.addresses.some((item) =>
-        models.clientCertificates.listByAddress(item, models.directory).includes(facts.sha256),
+      facts.addresses.some((address) =>
+        models.clientCertificates.listByAddress(address, models.directory).includes(facts.sha256),
       );
     return {
       validator: deps.validator,
@@ -271,12 +271,10 @@ async function loadDetail(
   }
   const partnerKey = models.partnerKeys.getWithContents(fingerprintFromId(id));
   const ownKey = models.ownKeys.findByFingerprint(fingerprintFromId(id));
-  const row = partnerKey
-    ? await toPartnerKeyRow(partnerKey, rowDeps)
-    : ownKey
-      ? await toOwnKeyRow(ownKey, rowDeps)
-      : null;
-  if (!row) return null;
+  let row: CertificateRow;
+  if (partnerKey) row = await toPartnerKeyRow(partnerKey, rowDeps);
+  else if (ownKey) row = await toOwnKeyRow(ownKey, rowDeps);
+  else return null;
   const keyIds = models.ownKeys.listByFingerprint(fingerprintFromId(id)).map(({ facts }) => facts.keyId);
   const streams = partnerKey ? [partnerKeyStream(partnerKey.fingerprint)] : keyStreams(keyIds);
   return {
@@ -335,7 +333,7 @@ function getCaRevocationStatus(
   { externalIssuing }: CertificatesDeps['models'],
   sha256: string,
 ): Pick<CertificateDetail, 'revocationAtCa'> {
-  const ordered = externalIssuing.ordered().find((item) => item.sha256 === sha256);
+  const ordered = externalIssuing.ordered().find((order) => order.sha256 === sha256);
   if (!ordered) return {};
   if (externalIssuing.getRevocation(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
   return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };

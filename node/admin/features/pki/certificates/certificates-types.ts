@@ -65,7 +65,7 @@ export interface ProfileChoice {
   readonly headers?: MailForm['headers'] | 'rules';
 }
 
-/** The addresses it is used for besides its own, and how address tags are treated in their domains. */
+/** The additional addresses that a key is used for, and how subaddresses are treated in their domains. */
 export interface CertificateReach {
   /** Addresses and domains that an operator assigned it to. */
   readonly assignedTo: readonly string[];
@@ -110,6 +110,7 @@ type RevocationFormat = 'openpgp-revocation';
 /** A newly received certificate or key for an address, and the one that stays in use until an operator decides. */
 export interface Conflict {
   readonly address: string;
+  /** The newly received certificate or key. */
   readonly came: CertificateRow;
   readonly inUse: CertificateRow | null;
 }
@@ -124,7 +125,10 @@ export interface RecoverableKey {
   /** Null for an OpenPGP key that never expires. */
   readonly untilMs: number | null;
   readonly state: 'active' | 'retired' | 'revoked';
-  /** `domain`: it decrypts mail for the whole domain. `address`: an operator assigned it to this address. */
+  /**
+   * `person`: the user's own key. `address`: an operator assigned it to this address. `domain`: it decrypts mail
+   * for the whole domain.
+   */
   readonly reach: 'person' | 'address' | 'domain';
   /** Other addresses that it contains. */
   readonly alsoFor: readonly string[];

@@ -18,7 +18,7 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { loadOpenPgpProvisioning } from './lazy-openpgp.ts';
 
-/** `address` may also be one of our domains. `force` issues a certificate even if a valid one exists. */
+/** `address` may also be one of our domains. `isAnew` issues a certificate even if a valid one exists. */
 export async function createKeys(
   deps: ServiceDeps & { readonly authority: CertificateAuthority },
   request: { address: string; technology: 'smime' | 'openpgp'; isAnew?: boolean },

@@ -22,7 +22,7 @@ export interface DomainKey {
   /** The file contains its private key. */
   readonly isOwn: boolean;
   readonly domains: readonly string[];
-  /** Why a partner's key is of no use for a domain. */
+  /** Why a partner's key cannot be used as a domain key. */
   readonly problem: Note | null;
 }
 

@@ -48,8 +48,12 @@ export const formatDate = (ms: number): string => new Date(ms).toISOString().sli
 /** Describes the limitations of one of our OpenPGP keys, if any. */
 export function ownKeyNote({ sign, encrypt }: KeyCapabilities): Note {
   if (!sign.can)
-    return joinNotes(keyNote(encrypt.can ? 'cannotSign' : 'decryptsOnly'), explainInability('signing', sign));
-  if (!encrypt.can) return joinNotes(keyNote('cannotEncrypt'), explainInability('encryption', encrypt));
+    return joinNotes(
+      keyNote(encrypt.can ? 'cannotSign' : 'decryptsOnly'),
+      explainMissingCapability('signing', sign),
+    );
+  if (!encrypt.can)
+    return joinNotes(keyNote('cannotEncrypt'), explainMissingCapability('encryption', encrypt));
   return NO_NOTE;
 }
 
@@ -57,16 +61,16 @@ export function ownKeyNote({ sign, encrypt }: KeyCapabilities): Note {
 export function partnerKeyNote({ sign, encrypt }: KeyCapabilities): Note {
   if (encrypt.can) return NO_NOTE;
   const usageNote = keyNote(sign.can ? 'verifies' : 'notForNewMail');
-  return joinNotes(usageNote, explainInability('encryption', encrypt), keyNote('askOwner'));
+  return joinNotes(usageNote, explainMissingCapability('encryption', encrypt), keyNote('askOwner'));
 }
 
-function explainInability(usage: 'signing' | 'encryption', ability: KeyCapability): Note {
-  if (ability.can) return NO_NOTE;
-  switch (ability.reason) {
+function explainMissingCapability(usage: 'signing' | 'encryption', capability: KeyCapability): Note {
+  if (capability.can) return NO_NOTE;
+  switch (capability.reason) {
     case 'ended':
-      return keyNote(`${usage}Expired`, { day: formatDate(ability.atMs) });
+      return keyNote(`${usage}Expired`, { day: formatDate(capability.atMs) });
     case 'weak':
-      return keyNote(`${usage}Weak`, { algorithm: ability.algorithm });
+      return keyNote(`${usage}Weak`, { algorithm: capability.algorithm });
     case 'elsewhere':
       return keyNote(`${usage}Elsewhere`);
     case 'none':

@@ -51,9 +51,9 @@ export async function importOwnOpenPgp(
   const internalAddresses = addresses.filter((address) => deps.models.users.findDomain(address) !== null);
   const externalAddresses = addresses.filter((address) => !internalAddresses.includes(address));
   if (internalAddresses.length === 0) return refuse(notInMailDomainsNote(externalAddresses));
-  const abilities = await getOwnKeyCapabilities(keyData.publicKey, keyData.secretParts, actor.atMs);
-  const usage = determineUsage(abilities);
-  if (usage === null) return refuse(joinNotes(ownKeyNote(abilities), keyNote('importFromSource')));
+  const capabilities = await getOwnKeyCapabilities(keyData.publicKey, keyData.secretParts, actor.atMs);
+  const usage = determineUsage(capabilities);
+  if (usage === null) return refuse(joinNotes(ownKeyNote(capabilities), keyNote('importFromSource')));
   const source = {
     technology: 'openpgp',
     usage,
@@ -68,7 +68,7 @@ export async function importOwnOpenPgp(
   let isNew = false;
   for (const address of internalAddresses) {
     // Recipients would reject a signature by a key that does not contain the signer's address.
-    const isNamed = key.addresses.some((item) => addressKey(item) === addressKey(address));
+    const isNamed = key.addresses.some((keyAddress) => addressKey(keyAddress) === addressKey(address));
     const recorded = await recordOwnKey(
       deps,
       isNamed ? source : { ...source, usage: 'encrypt' },
@@ -80,7 +80,7 @@ export async function importOwnOpenPgp(
     isNew ||= recorded.isNew;
   }
   if (users.length === 0) return refuse(joinNotes(...notes));
-  notes.push(ownKeyNote(abilities));
+  notes.push(ownKeyNote(capabilities));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
   const entry: ImportEntry = {
     what: 'private-key',
@@ -92,7 +92,8 @@ export async function importOwnOpenPgp(
   return { entry, users };
 }
 
-const lacksSecretKey = (ability: KeyCapability): boolean => !ability.can && ability.reason === 'elsewhere';
+const lacksSecretKey = (capability: KeyCapability): boolean =>
+  !capability.can && capability.reason === 'elsewhere';
 
 /** What the included secret keys can be used for; null if they can neither sign nor decrypt. */
 function determineUsage({ sign, encrypt }: KeyCapabilities): 'sign' | 'encrypt' | 'both' | null {

@@ -106,7 +106,10 @@ export async function recordOwnKey(
   return { keyId, isNew: true, problem: null };
 }
 
-/** What a file adds to a known OpenPGP key, whose owner may have added a subkey since. */
+/**
+ * Compares a file with a stored OpenPGP key, whose owner may have added a subkey since. `none`: the file adds
+ * nothing. `all`: it adds something and has all stored parts. `some`: it adds something but lacks stored parts.
+ */
 function compareSecretParts(
   { secretParts = [], usage }: OwnKeySource,
   existing: KeyDetails,

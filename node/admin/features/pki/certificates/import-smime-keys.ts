@@ -111,7 +111,8 @@ export async function importSmimeKey(
   if (internalAddresses.length === 0)
     return reject(addresses.join(', '), notInMailDomainsNote(externalAddresses));
   const usages = new Set(facts.flatMap((details) => details.usages));
-  const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
+  const signingUsage = usages.has('encrypt') ? 'both' : 'sign';
+  const usage = usages.has('sign') ? signingUsage : 'encrypt';
   const users: string[] = [];
   const notes: Note[] = [];
   let keyId: string | null = null;

@@ -21,7 +21,7 @@ export function getKeyReach(
   addresses: readonly string[],
 ): CertificateReach {
   const assignedTo = keyAssignments.listTargets(id);
-  const domains = [...addresses, ...assignedTo].map((item) => item.slice(item.lastIndexOf('@') + 1));
+  const domains = [...addresses, ...assignedTo].map((target) => target.slice(target.lastIndexOf('@') + 1));
   return {
     assignedTo,
     tags: [...new Set(domains)].map((domain) => ({ domain, mark: keyAssignments.get(domain).mark })),

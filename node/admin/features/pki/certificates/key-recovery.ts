@@ -46,13 +46,19 @@ export async function findRecoverableKeys(deps: ServiceDeps, address: string): P
   const { models } = deps;
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const candidates = new Map<string, RecoveryCandidate>();
-  const add = async (item: Omit<RecoveryCandidate, 'row'>, reach: RecoverableKey['reach']): Promise<void> => {
-    const { keyId } = item.key.facts;
+  const add = async (
+    candidate: Omit<RecoveryCandidate, 'row'>,
+    reach: RecoverableKey['reach'],
+  ): Promise<void> => {
+    const { keyId } = candidate.key.facts;
     if (!candidates.has(keyId))
-      candidates.set(keyId, { ...item, row: await toRow(item, reach, address, effectiveNowMs(deps)) });
+      candidates.set(keyId, {
+        ...candidate,
+        row: await toRow(candidate, reach, address, effectiveNowMs(deps)),
+      });
   };
   const addKeysOwnedBy = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
-    for (const item of findSmimeDecryptionKeys(deps, owner)) await add(item, reach);
+    for (const candidate of findSmimeDecryptionKeys(deps, owner)) await add(candidate, reach);
     for (const key of models.ownKeys.listByAddress(owner))
       if (isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
   };
@@ -64,8 +70,9 @@ export async function findRecoverableKeys(deps: ServiceDeps, address: string): P
     for (const id of await loadAssignedKeyIds(deps, target)) {
       const fingerprint = fingerprintFromId(id);
       const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
-      for (const item of owners.flatMap((owner) => findSmimeDecryptionKeys(deps, owner)))
-        if (item.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(item, reach);
+      for (const candidate of owners.flatMap((owner) => findSmimeDecryptionKeys(deps, owner)))
+        if (candidate.certificates.some(({ facts }) => facts.sha256 === fingerprint))
+          await add(candidate, reach);
       for (const { key, certificate } of findAssignedKeys(models, fingerprint, domain))
         if (key.facts.usage !== 'sign') await add({ key, certificates: [certificate] }, reach);
       const key = id.startsWith('openpgp/') ? models.ownKeys.findByFingerprint(fingerprint) : null;
@@ -110,7 +117,7 @@ async function toRow(
   nowMs: number,
 ): Promise<RecoverableKey> {
   const otherAddresses = (addresses: readonly string[]): string[] =>
-    [...new Set(addresses)].filter((item) => item.toLowerCase() !== address.toLowerCase());
+    [...new Set(addresses)].filter((other) => other.toLowerCase() !== address.toLowerCase());
   const { keyId, fingerprint, publicKey } = key.facts;
   const [newest] = certificates;
   if (newest) {

@@ -46,10 +46,10 @@ export function isTrustedAuthority(
 ): boolean {
   const certificate = readCertificate(fromBase64Url(authority.facts.der));
   const issuers = knownIssuerChain(models, certificate);
-  for (const item of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
-    if (item === null) return true; // A trust anchor without its own record.
-    if (item.status === 'revoked' || item.trust === 'distrusted') return false;
-    if (item.trust === 'trusted' || item.origin === 'own-ca') return true;
+  for (const link of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
+    if (link === null) return true; // A trust anchor without its own record.
+    if (link.status === 'revoked' || link.trust === 'distrusted') return false;
+    if (link.trust === 'trusted' || link.origin === 'own-ca') return true;
   }
   return publicTrustStatus(models, [certificate, ...issuers]) === 'trusted';
 }

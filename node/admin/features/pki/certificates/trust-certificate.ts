@@ -72,7 +72,8 @@ export async function trustPartnerKey(
     return;
   const certifier = await getCompanyCertifier(deps, actor);
   if (!certifier) return;
-  const certification = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
+  const visibility = publicly ? 'public' : 'local';
+  const certification = trust === 'distrusted' ? 'withdrawn' : visibility;
   const certified = await certifyKey(publicKey, certifier, certification, actor.atMs);
   const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
   const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;

@@ -13,7 +13,7 @@ const CHECK_INTERVAL_MS = HOUR_MS / 6;
 const DNS_TIMEOUT_MS = 10_000;
 
 export function discoveryAlerts({ models, fetch }: { models: ReadModels; fetch: FetchPort }): AlertSource {
-  /** By domain: the statements that DNS had at the last check. */
+  /** The statements found in DNS at the last check, by domain. */
   const dnsCache = new Map<string, { texts: readonly string[]; readonly atMs: number }>();
 
   /** Returns the last result at once, and refreshes it in the background. */

@@ -1,4 +1,4 @@
-/** Signs and records the statements of our own domains, and keeps them in step with the domain keys. */
+/** Signs and records the statements of our own domains, and keeps them in sync with the domain keys. */
 
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -114,7 +114,7 @@ export function createPublicationUpdater(
   isLeader: () => Promise<boolean>,
 ): () => Promise<void> {
   const { models, settings, log, nowMs } = deps;
-  /** By domain: the state of its keys at the last attempt. */
+  /** The key state at the last attempt, by domain. */
   const attempts = new Map<string, { readonly state: string; readonly atMs: number }>();
   const isActive = (domain: string): boolean =>
     (models.domainPublications.getState(domain)?.keys.length ?? 0) > 0;

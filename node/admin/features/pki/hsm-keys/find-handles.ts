@@ -41,9 +41,9 @@ interface HandleDeps {
 export interface HandleCheckResult {
   /** Keys found for which this gateway had no handle, or a handle for another token. */
   readonly added: number;
-  /** Keys for which it had no handle and which its token does not have. */
+  /** Keys that have no handle on this gateway and are not in its token. */
   readonly lacking: number;
-  /** Keys for which it had a handle but which its token no longer has. */
+  /** Keys that had a handle on this gateway but are no longer in its token. */
   readonly withdrawn: number;
 }
 
@@ -74,7 +74,7 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     try {
       return { kind: 'proved', uri: (await keys.copyToHsm({ keyId })).uri };
     } catch (error) {
-      // Also if the token is full or write-protected: it has just responded, and does lack the key.
+      // The token may be full or write-protected. It has just responded, so the key still counts as missing.
       if (errorCode(error) === null) throw error;
       return result;
     }

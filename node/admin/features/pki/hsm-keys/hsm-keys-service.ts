@@ -95,7 +95,7 @@ export function describeMissingCapability(
   ] as const;
   for (const { kind, uses, advice } of requirements) {
     const missing =
-      storageChoice[kind] && missingMechanisms.find(({ use }) => uses.some((item) => item === use));
+      storageChoice[kind] && missingMechanisms.find(({ use }) => uses.some((required) => required === use));
     if (missing)
       return refusalText('hsm.missingMechanism', {
         mechanism: missing.mechanism,
@@ -113,9 +113,9 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
     async read(): Promise<HsmKeysOverview> {
       const names = new Map((await listKeyHoldingGateways(deps)).map(({ node, name }) => [node, name]));
       const usage = deps.past ? null : await keys.hsmKeyUsage({}).catch(() => null);
-      const requests = usage?.asked.map((item) => ({
-        ...item,
-        gateway: names.get(item.gateway) ?? item.gateway,
+      const requests = usage?.asked.map((request) => ({
+        ...request,
+        gateway: names.get(request.gateway) ?? request.gateway,
       }));
       const keysWithCopy = new Set(findSealedCopies(models).values());
       return {

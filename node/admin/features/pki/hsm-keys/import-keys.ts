@@ -71,7 +71,7 @@ function isInGroup(facts: KeyDetails, term: string): boolean {
   return term === 'all' || term === (facts.technology === 'openpgp' ? 'openpgp' : hsmKeyKind(facts));
 }
 
-/** A key with several addresses has a record for each, and they share this. */
+/** Identifies a key across its records; a key with several addresses has one record for each. */
 const keyIdentity = ({ facts }: OwnKey): string => facts.fingerprint ?? facts.publicKey;
 
 /** Each term is a kind of key, `imported`, `all`, an owner or a key's ID. Returns all the records of the matching keys. */
@@ -243,13 +243,11 @@ async function findDataKeys(
     const inHsm = [...new Set(sealed.flatMap((key) => copies.get(key) ?? []))];
     const softwareKey = sealed.flatMap((key) => inSoftware.get(keyIdentity(key)) ?? [])[0];
     const gatewayWithoutKey = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
-    const problem = softwareKey
-      ? keyNote('erasedTogether', { id: softwareKey.facts.keyId })
-      : gatewayWithoutKey &&
-        (gatewayWithoutKey.name
-          ? keyNote('missingThere', { name: gatewayWithoutKey.name })
-          : keyNote('missingHere'));
-    return { subject, sealed, inHsm, problem: problem ?? null };
+    let problem: Note | null = null;
+    if (softwareKey) problem = keyNote('erasedTogether', { id: softwareKey.facts.keyId });
+    else if (gatewayWithoutKey?.name) problem = keyNote('missingThere', { name: gatewayWithoutKey.name });
+    else if (gatewayWithoutKey) problem = keyNote('missingHere');
+    return { subject, sealed, inHsm, problem };
   });
 }
 

@@ -48,6 +48,7 @@ const entrySchema = z.object({
     })
     .exactOptional(),
 });
+/** `at` is the file's index in the ZIP. */
 const fileSchema = z.object({ at: z.number().int(), entries: z.array(entrySchema) });
 
 export interface ImportJournal {
@@ -68,7 +69,7 @@ export function openJournal(
   const file = createHash('sha256').update(bytes).digest('hex');
   const path = join(folder, `${file}.jsonl`);
   const previous = readJournal(path);
-  const hasSameOptions = (previous?.head.options ?? '') === (header.options ?? '');
+  const hasSameOptions = (previous?.header.options ?? '') === (header.options ?? '');
   const files = new Map(hasSameOptions ? previous?.files.map(({ at, entries }) => [at, entries]) : []);
   const append = (line: object): void =>
     appendFileSync(path, `${JSON.stringify(line)}\n`, { mode: FILE_MODE });
@@ -95,8 +96,8 @@ export function openJournal(
 export function listInterruptedImports(folder: string, nowMs: number): InterruptedImport[] {
   return listJournals(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
-    if (!journal || journal.head.startedAtMs < nowMs - RETENTION_MS) return [];
-    const { fileName, startedAtMs } = journal.head;
+    if (!journal || journal.header.startedAtMs < nowMs - RETENTION_MS) return [];
+    const { fileName, startedAtMs } = journal.header;
     const files = new Set(journal.files.map(({ at }) => at)).size;
     return [{ file: name.slice(0, -'.jsonl'.length), fileName, startedAtMs, files }];
   });
@@ -105,14 +106,14 @@ export function listInterruptedImports(folder: string, nowMs: number): Interrupt
 /** Deletes the reports of abandoned imports. */
 export function expireImports(folder: string, nowMs: number): void {
   for (const path of listJournals(folder).map((name) => join(folder, name)))
-    if ((readJournal(path)?.head.startedAtMs ?? 0) < nowMs - RETENTION_MS) rmSync(path, { force: true });
+    if ((readJournal(path)?.header.startedAtMs ?? 0) < nowMs - RETENTION_MS) rmSync(path, { force: true });
 }
 
 /** Deletes the reports that name an erased address. Their imports start from the beginning if they are repeated. */
 export function forgetImports(folder: string, scrub: RecordScrubber): void {
   for (const path of listJournals(folder).map((name) => join(folder, name))) {
     const journal = readJournal(path);
-    if (journal && scrub(JSON.stringify(journal), journal.head.startedAtMs) !== null)
+    if (journal && scrub(JSON.stringify(journal), journal.header.startedAtMs) !== null)
       rmSync(path, { force: true });
   }
 }
@@ -130,7 +131,5 @@ function readJournal(path: string) {
   if (!existsSync(path)) return null;
   const [first, ...rest] = readFileSync(path, 'utf8').split('\n').map(parseJsonOrNull);
   const header = headerSchema.safeParse(first).data;
-  return header
-    ? { head: header, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) }
-    : null;
+  return header ? { header, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) } : null;
 }

@@ -27,7 +27,7 @@ export function createPdfPasswordImporter(
   const { pdf, users } = deps.models;
   const organisations = new Set([
     FIRST_ORGANISATION,
-    ...[...users.domains()].map((item) => item.organisation),
+    ...[...users.domains()].map((domain) => domain.organisation),
   ]);
   const pairsByRecipient = Map.groupBy(pdf.pairs(), ({ recipient }) => recipient);
 
@@ -53,10 +53,10 @@ export function createPdfPasswordImporter(
     const otherSenders = (
       sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : []
     )
-      .map((item) => item.sender)
+      .map((other) => other.sender)
       .filter(
-        (item) =>
-          users.findDomain(item) && wildcardSender(users.findOrganisation(item) ?? '') === pair.sender,
+        (address) =>
+          users.findDomain(address) && wildcardSender(users.findOrganisation(address) ?? '') === pair.sender,
       );
     const notes = [
       isAssumed && ASSUMED_ENCODING_NOTE,

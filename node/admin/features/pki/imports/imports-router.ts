@@ -37,6 +37,7 @@ function requireAccess(ctx: AdminContext, content: ImportContent): void {
 
 type StartInput = {
   id: string;
+  /** Preview only. */
   look: boolean;
   fileName: string;
   content: ImportContent;

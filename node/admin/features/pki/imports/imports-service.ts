@@ -64,7 +64,7 @@ interface StartRequest extends Pick<ImportPurpose, 'onlyAuthorities'> {
   readonly id: string;
   readonly fileName: string;
   readonly content?: ImportContent;
-  /** Of the private keys, and of the ZIP file unless it has its own. */
+  /** The password of the private keys. It also opens the ZIP file unless `zipPassword` is set. */
   readonly password: string;
   readonly zipPassword?: string;
   /** A table with a file name and its password on each line. */
@@ -82,7 +82,7 @@ export function importsService(deps: ServiceDeps) {
   const folder = join(deps.layout.web, 'imports');
   const running = new Set<string>(); // SHA-256 of each running import's file.
   const frozen = new Map<string, { readonly bytes: number; readonly sha256: string }>();
-  const importing = new Lock();
+  const importLock = new Lock();
 
   /** A report may name someone who has since been erased. */
   const findJob = (id: string): Job | undefined => {
@@ -207,7 +207,7 @@ export function importsService(deps: ServiceDeps) {
       job.chunks = [];
       clearTimeout(job.idleTimer);
       job.state = 'running';
-      void importing.run(async () => {
+      void importLock.run(async () => {
         try {
           await run();
         } catch (error) {

@@ -107,12 +107,10 @@ export function passwordEncodings(password: string): Buffer[] {
   if (/^[\x20-\x7e]*$/.test(password)) return [Buffer.from(password)];
   const composed = password.normalize('NFC');
   const legacy = CODE_PAGES.flatMap((upper) => {
-    const encodeCharacter = (character: string): number =>
-      character < '\x80'
-        ? character.charCodeAt(0)
-        : upper.includes(character)
-          ? 128 + upper.indexOf(character)
-          : -1;
+    const encodeCharacter = (character: string): number => {
+      if (character < '\x80') return character.charCodeAt(0);
+      return upper.includes(character) ? 128 + upper.indexOf(character) : -1;
+    };
     const codes = [...composed].map(encodeCharacter);
     return codes.includes(-1) ? [] : [Buffer.from(codes)];
   });

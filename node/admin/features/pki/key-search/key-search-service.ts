@@ -59,7 +59,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
 
   /** A stored password is never sent to a server other than the one it was entered for. */
   function getStoredPassword({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
-    const existing = currentSearch().sources.find((item) => item.name === name);
+    const existing = currentSearch().sources.find((source) => source.name === name);
     if (existing?.kind === 'ldap' && existing.server === server && existing.user)
       return existing.user.password;
     throw new AdminRefusal('malformed', 'certificates.keyServerPasswordMissing', { server: name });

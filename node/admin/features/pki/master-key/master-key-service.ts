@@ -18,6 +18,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 
 export interface MasterKeyStatus {
+  /** The current master key store. */
   readonly home: KeyStoreKind;
   /** The move in progress, if any. */
   readonly move: {
@@ -40,6 +41,7 @@ export interface MasterKeyStatus {
   }[];
   /** Tokens of removed gateways to which the token of `gateway` would still export the master key. */
   readonly surplus: readonly { readonly gateway: string; readonly sha256: string }[];
+  /** Unmet prerequisites for storing the master key in tokens. */
   readonly missing: readonly {
     /** The gateway on which action is needed. */
     readonly gateway: string;
@@ -72,8 +74,9 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
       ]);
       const state = foldStream(keyStoreDecider, stored);
       const moveEvent = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
-      const gatewayName = (node: string): string => gateways.find((item) => item.node === node)?.name ?? node;
-      const findToken = (node: string) => state.tokens.find((item) => item.node === node);
+      const gatewayName = (node: string): string =>
+        gateways.find((gateway) => gateway.node === node)?.name ?? node;
+      const findToken = (node: string) => state.tokens.find((token) => token.node === node);
       const nodes = gateways.map(({ node }) => node);
       const missing = findUnmetTokenPrerequisites(state, nodes);
       return {
@@ -100,15 +103,15 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           gateway: gatewayName(trust.node),
           sha256: wrappingKeyFingerprint(trust.of),
         })),
-        missing: missing.map((item) => ({
-          gateway: gatewayName(item.node),
-          ...(item.missing === 'mechanism' && {
-            lacks: item.mechanism,
-            givesKeyAway: isProtectionAttribute(item.mechanism),
+        missing: missing.map((prerequisite) => ({
+          gateway: gatewayName(prerequisite.node),
+          ...(prerequisite.missing === 'mechanism' && {
+            lacks: prerequisite.mechanism,
+            givesKeyAway: isProtectionAttribute(prerequisite.mechanism),
           }),
           trust:
-            item.missing === 'trust'
-              ? { gateway: gatewayName(item.of), key: findToken(item.of)?.wrappingKey ?? '' }
+            prerequisite.missing === 'trust'
+              ? { gateway: gatewayName(prerequisite.of), key: findToken(prerequisite.of)?.wrappingKey ?? '' }
               : null,
         })),
       };

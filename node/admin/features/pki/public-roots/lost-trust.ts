@@ -12,7 +12,7 @@ import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Call it before the list is applied. */
+/** Must be called before the list is applied. */
 export function countLosingTrust(models: ReadModels, list: RootList, atMs: number): number {
   const before = models.publicRoots.store;
   const changes = diffRootList(before, list);
@@ -27,7 +27,7 @@ export function countLosingTrust(models: ReadModels, list: RootList, atMs: numbe
   return countDifference(models, before, after, atMs);
 }
 
-/** Counts those that are still untrusted because of removals after `since`. */
+/** Counts the certificates that are still untrusted because of removals after `since`. */
 export function countLostTrust(models: ReadModels, since: number, atMs: number): number {
   const { store } = models.publicRoots;
   const removed = store.removed.filter(({ removedAt }) => removedAt > since);
@@ -35,7 +35,7 @@ export function countLostTrust(models: ReadModels, since: number, atMs: number):
   return countDifference(models, { ...store, roots: [...store.roots, ...removed] }, store, atMs);
 }
 
-/** Checks one certificate of each issuer, and not for revocation at the CA. */
+/** Checks only one certificate per issuer, and does not check revocation. */
 function countDifference(models: ReadModels, before: PublicRoots, after: PublicRoots, atMs: number): number {
   const { certificates, authorities } = models;
 

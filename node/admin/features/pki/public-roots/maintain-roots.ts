@@ -77,7 +77,7 @@ export function createRootMaintenance(
   const currentSourceKey = (): string => `${scheduledUrl()} ${currentStore().origin?.asOf}`;
   const currentFailure = () => (failure?.sourceKey === currentSourceKey() ? failure : null);
 
-  let losses = { version: -1, untilMs: 0, number: 0 };
+  let losses = { version: -1, untilMs: 0, count: 0 };
 
   /** The number of external users' certificates that recent updates have left untrusted. */
   function countLosses(atMs: number): number {
@@ -86,9 +86,9 @@ export function createRootMaintenance(
       losses = {
         version,
         untilMs: atMs + RECOUNT_MS,
-        number: countLostTrust(models, atMs - REMOVAL_ALERT_MS, atMs),
+        count: countLostTrust(models, atMs - REMOVAL_ALERT_MS, atMs),
       };
-    return losses.number;
+    return losses.count;
   }
 
   async function apply(list: RootList, force: boolean, reason: string) {

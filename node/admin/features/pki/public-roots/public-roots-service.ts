@@ -186,7 +186,8 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const rootState = (root: ListedRoot): PublicRootRow['state'] => {
         if (distrusted.has(root.publicKeySha256)) return 'distrusted';
         if (!store.settings.enabled) return 'off';
-        return root.notAfter < nowMs() ? 'expired' : root.needsApproval ? 'pending' : 'trusted';
+        if (root.notAfter < nowMs()) return 'expired';
+        return root.needsApproval ? 'pending' : 'trusted';
       };
       const rows = managedRoots(store).map((root) => ({
         id: `${purpose}/${root.sha256}`,
@@ -207,10 +208,10 @@ export function publicRootsService(deps: PublicRootsDeps) {
     /** Newest first. */
     async history(purpose: RootPurpose = 'smime'): Promise<readonly PastRootListUpdate[]> {
       const stored = await deps.ledger.readStream(ROOT_STREAMS[purpose]);
-      return stored.toReversed().flatMap((item) => {
-        const event = decodeEvent<PublicRootsEvent>(publicRootsDecider, item);
+      return stored.toReversed().flatMap((storedEvent) => {
+        const event = decodeEvent<PublicRootsEvent>(publicRootsDecider, storedEvent);
         if (event.type !== 'PublicRootsUpdated') return [];
-        const { position, atMs, actor, reason } = item;
+        const { position, atMs, actor, reason } = storedEvent;
         const update = { origin: toOriginRow(event.origin), changes: toChangeRows(purpose, event) };
         return [{ position: String(position), atMs, actor, reason, ...update }];
       });
@@ -254,7 +255,9 @@ export function publicRootsService(deps: PublicRootsDeps) {
         .authorities()
         .filter(({ facts }) => facts.publicKeySha256 === smimeKey);
       if (trust === 'trusted') {
-        const blocked = imported.find((item) => item.trust === 'distrusted' || item.status === 'revoked');
+        const blocked = imported.find(
+          (authority) => authority.trust === 'distrusted' || authority.status === 'revoked',
+        );
         if (blocked) {
           throw new AdminRefusal('not-allowed', 'roots.distrustedInList', {
             id: blocked.facts.sha256.slice(0, 16),

@@ -40,6 +40,7 @@ export interface TimeStampServerChange {
   readonly trusted?: { readonly base64: string } | null | undefined;
 }
 
+/** `authority` names the time stamp authority; `why` is the reason for a failure. */
 export type TimeStampTestResult =
   | { readonly ok: true; readonly atMs: number; readonly authority: string; readonly tookMs: number }
   | { readonly ok: false; readonly why: string };

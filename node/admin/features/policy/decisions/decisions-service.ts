@@ -64,7 +64,7 @@ export interface DraftComparison {
   readonly lost: Readonly<Record<Loss, number>>;
   /** Most important first. */
   readonly groups: readonly ComparedGroup[];
-  /** Recipients for whom the draft needs a fact that was not recorded, grouped by that fact. */
+  /** Recipients for whom the draft needs a fact that was not recorded, grouped by that fact (`asked`). */
   readonly unknown: readonly { readonly asked: string; readonly recipients: number }[];
   /** Gateways that did not respond, and whose messages are missing. */
   readonly silent: readonly string[];
@@ -74,7 +74,7 @@ export interface DraftComparison {
 
 interface MessageCount {
   readonly messages: number;
-  /** There were more. */
+  /** Whether the actual number is higher than `messages`. */
   readonly isCapped: boolean;
 }
 
@@ -102,7 +102,7 @@ export function mergeDraftResults(
 ): Omit<DraftComparison, 'silent' | 'keptDays'> {
   const results = deduplicate(gatewayResults);
   const mails = results
-    .flatMap((item) => item.mails)
+    .flatMap((result) => result.mails)
     .sort(([a], [b]) => b - a)
     .slice(0, mailsMax);
   const sinceMs = mails.at(-1)?.[0] ?? null;
@@ -129,7 +129,7 @@ export function mergeDraftResults(
     }
   }
   const unknown = new Map<string, number>();
-  for (const { asked: fact } of results.flatMap((item) => item.unknown).filter(isInRange))
+  for (const { asked: fact } of results.flatMap((result) => result.unknown).filter(isInRange))
     unknown.set(fact, (unknown.get(fact) ?? 0) + 1);
   return {
     mails: mails.length,
@@ -216,10 +216,13 @@ export function decisionsService(deps: DecisionsDeps) {
       const replayed = decisions.length === 0 ? [] : await deps.reader.run('replay', { ruleSets, decisions });
       return {
         spoolId,
-        recipients: replayed.map((item) => ({ ...item, gateway: gateways.get(item.recipient) ?? '' })),
+        recipients: replayed.map((decision) => ({
+          ...decision,
+          gateway: gateways.get(decision.recipient) ?? '',
+        })),
         missing: mail.decision.recipients
           .map(({ recipient }) => recipient)
-          .filter((recipient) => !replayed.some((item) => item.recipient === recipient)),
+          .filter((recipient) => !replayed.some((decision) => decision.recipient === recipient)),
         silent,
       };
     },
@@ -260,11 +263,11 @@ export function decisionsService(deps: DecisionsDeps) {
         { ask: 'try-draft', ...(owner !== null && { organisation: owner }), version, mailsMax, sinceMs },
         COMPARE_TIMEOUT_MS,
       );
-      const results = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
-      const gatewayResults = results.flatMap(({ mails }) => mails ?? []);
+      const results = responses.map(({ name, sources }) => ({ name, result: sources?.[0]?.tried }));
+      const gatewayResults = results.flatMap(({ result }) => result ?? []);
       return {
         ...mergeDraftResults(gatewayResults, mailsMax),
-        silent: results.filter(({ mails }) => !mails).map(({ name }) => name),
+        silent: results.filter(({ result }) => !result).map(({ name }) => name),
         keptDays: deps.settings.protect.decisionsKeptDays,
       };
     },
@@ -336,9 +339,9 @@ function assignToLatest(records: readonly FoundRecord[]): FoundRecord[] {
   const assigned = new Set<string>();
   return records
     .toSorted((a, b) => b.atMs - a.atMs)
-    .map((item) => {
-      const recipients = item.recipients.filter((recipient) => !assigned.has(recipient));
+    .map((found) => {
+      const recipients = found.recipients.filter((recipient) => !assigned.has(recipient));
       for (const recipient of recipients) assigned.add(recipient);
-      return { ...item, recipients };
+      return { ...found, recipients };
     });
 }

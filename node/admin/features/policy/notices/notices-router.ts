@@ -8,7 +8,7 @@ import { exposure } from '#node/admin/server/api/exposure.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = line(253).min(1);
-const sample = z.strictObject({
+const sampleSchema = z.strictObject({
   domain,
   template: noticeTemplateSchema,
   branding: templateSchema.optional(),
@@ -22,11 +22,11 @@ export const noticesRouter = router({
   ),
 
   preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
-    .input(sample)
+    .input(sampleSchema)
     .mutation(({ ctx, input }) => ctx.services.notices.preview(input)),
 
   sendTest: change({ access: 'rules', scope: 'gateway', discloses: 'nothing', costly: true })
-    .input(sample.extend({ to: line(320).min(3), reason: optionalReason }))
+    .input(sampleSchema.extend({ to: line(320).min(3), reason: optionalReason }))
     .mutation(forwardTo((services) => services.notices.sendTest)),
 
   setTemplate: change({
@@ -35,7 +35,7 @@ export const noticesRouter = router({
     discloses: 'nothing',
     exposes: exposure<{ domain: string }>('change-password-delivery', {
       before: async ({ domain }, { notices }) => ({
-        template: (await notices.templates()).templates.find((item) => item.domain === domain)?.template,
+        template: (await notices.templates()).templates.find((entry) => entry.domain === domain)?.template,
       }),
       harmless: [],
     }),

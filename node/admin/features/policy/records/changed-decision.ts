@@ -7,7 +7,10 @@ import { PROTECTION_LEVEL, protectionLevel } from '#domain/policy/planning/prote
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
-/** Most important first. `details`: the copies differ in a way that the result text does not show. */
+/**
+ * Most important first. `in-clear`: sent unencrypted. `back-to-sender`: bounced. `held`: quarantined.
+ * `details`: the copies differ in a way that the result text does not show.
+ */
 export const EFFECTS = [
   'in-clear',
   'back-to-sender',
@@ -60,7 +63,7 @@ export function compareDecisions(
   return { effect, loses: findLosses(before, after, mail, effect), from, to };
 }
 
-/** Finding a virus ends the plan, so it is the rule's request that counts, and not whether a copy was made. */
+/** Checks whether the rule requested a scan, because a plan that ended on a virus has no copies to inspect. */
 const losesScan = (before: RecipientPlan, after: RecipientPlan): boolean =>
   before.asks?.scan !== undefined && after.copies.length > 0 && !needsScan(after);
 
@@ -146,10 +149,12 @@ function isInternalAddress(
   recipient: RecipientFacts,
   others: OtherRecipients,
 ): boolean {
-  const facts = [recipient, ...others].find((item) => item.address === address);
+  const facts = [recipient, ...others].find((other) => other.address === address);
   if (facts) return facts.isOurs;
   const internal = [mail.author, recipient.isOurs ? recipient.address : null];
-  return internal.some((item) => item !== null && domainOf(item) === domainOf(address));
+  return internal.some(
+    (internalAddress) => internalAddress !== null && domainOf(internalAddress) === domainOf(address),
+  );
 }
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

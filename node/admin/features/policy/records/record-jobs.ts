@@ -74,18 +74,16 @@ export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
   };
 }
 
-type LinesOf = (file: RecordFile) => Promise<string[]>;
-
 async function findRecords(
   files: readonly RecordFile[],
   { spoolId, aroundMs }: Request<RecordJobs['find']>,
-  readLines: LinesOf,
+  readLines: ReadLines,
 ): Promise<string[]> {
   const records: string[] = [];
   for (const [i, file] of files.entries()) {
-    const endsMs = files[i + 1]?.startMs ?? Number.POSITIVE_INFINITY;
+    const endMs = files[i + 1]?.startMs ?? Number.POSITIVE_INFINITY;
     const isNear = aroundMs.some(
-      (ms) => file.startMs <= ms + TIME_TOLERANCE_MS && endsMs >= ms - TIME_TOLERANCE_MS,
+      (ms) => file.startMs <= ms + TIME_TOLERANCE_MS && endMs >= ms - TIME_TOLERANCE_MS,
     );
     if (!isNear) continue;
     for (const line of await readLines(file))
@@ -97,7 +95,7 @@ async function findRecords(
 async function testDraft(
   files: readonly RecordFile[],
   request: DraftTestRequest,
-  readLines: LinesOf,
+  readLines: ReadLines,
 ): Promise<DraftTestResult> {
   const evaluator = createDraftEvaluator(request);
   for (const file of files.toReversed()) {

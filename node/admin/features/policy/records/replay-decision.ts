@@ -19,7 +19,7 @@ import { describePlan, type PlanResult } from '#node/admin/features/policy/rules
 export interface TracedDecision {
   readonly recipient: string;
   readonly rule: string | null;
-  /** Absent if no rules applied, for example when an operator bounced the message. */
+  /** The rule set that decided. Absent if no rules applied, for example when an operator bounced the message. */
   readonly ruleBook?: DecisionRecord['ruleBooks'][number] | undefined;
   readonly reasons: readonly string[];
   readonly reasonCodes?: readonly Reason[] | undefined;
@@ -37,6 +37,7 @@ export interface ReplayedDecision extends PlanResult {
   readonly atMs: number;
   /** The event log position at the time of the decision. */
   readonly position: string;
+  /** The rule set that decided. */
   readonly ruleBook: DecisionRecord['ruleBooks'][number];
   readonly rule: string | null;
   readonly reasons: readonly string[];

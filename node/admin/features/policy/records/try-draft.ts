@@ -62,7 +62,8 @@ export interface UnknownRecipient {
   readonly recipient: string;
   /**
    * The missing fact: a header field name; an address that the draft forwards to; `*` if the draft uses keywords newer
-   * than the record; `*people` if no directory lookup was made because no rule needed one; `*tls` likewise for a domain's TLS policy; or `*content` for a search
+   * than the record; `*people` if no directory lookup was made because no rule needed one; `*tls` likewise for a
+   * domain's TLS policy; or `*content` for a search
    * of the content that was not made.
    */
   readonly asked: string;
@@ -123,7 +124,7 @@ export function createDraftEvaluator({
           'forward',
         ]);
         const unrecorded = forwardTargets.find(
-          (address) => !recipientView.others?.some((item) => item.address === address),
+          (address) => !recipientView.others?.some((other) => other.address === address),
         );
         if (unrecorded !== undefined) throw new NotRecorded(unrecorded);
         const after = decidePlan(preparedDraft, view);

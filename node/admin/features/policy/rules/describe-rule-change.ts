@@ -121,7 +121,8 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
       canonicalText({ ...previous, position: 0 }) === canonicalText({ ...current, position: 0 })
     )
       return [];
-    const kind = previous && current ? 'Rule' : previous ? 'Deleted rule' : 'New rule';
+    const existingKind = current ? 'Rule' : 'Deleted rule';
+    const kind = previous ? existingKind : 'New rule';
     const label = `${kind} '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
     return [...markedField('-', label, previous), ...markedField('+', label, current)];
   });
@@ -130,6 +131,11 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
 function formatAction({ do: name, ...options }: Action): string {
   if (name === 'nothing') return 'deliver unchanged';
   return Object.keys(options).length > 0 ? `${name} ${toInlineYaml(options)}` : name;
+}
+
+function describeState({ disabled, monitor }: Rule): string {
+  if (disabled) return 'disabled';
+  return monitor ? 'monitor mode' : 'enabled';
 }
 
 function ruleFields(rules: readonly Rule[]): Map<string, object> {
@@ -143,7 +149,7 @@ function ruleFields(rules: readonly Rule[]): Map<string, object> {
           return `${deliverTo === undefined ? '' : `to ${deliverTo}: `}${steps.join('; ')}`;
         }),
         position: index + 1,
-        state: rule.disabled ? 'disabled' : rule.monitor ? 'monitor mode' : 'enabled',
+        state: describeState(rule),
       },
     ]),
   );

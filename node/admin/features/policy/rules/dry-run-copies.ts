@@ -51,7 +51,7 @@ const describeOpenPgpKey = (owner: string, fingerprint = ''): DryRunKey => ({
 });
 
 function findRecipientKey(address: string, { protection }: Copy, facts: FactsResponse): DryRunKey | null {
-  const recipientFacts = facts.recipients.find((item) => item.address === address);
+  const recipientFacts = facts.recipients.find((recipient) => recipient.address === address);
   const keys = protection.toClient ? recipientFacts?.client : recipientFacts;
   if (protection.encrypt === 'smime' && keys?.certificate) return describeSmimeKey(keys.certificate);
   if (protection.encrypt === 'openpgp' && keys?.openPgpKey)

@@ -80,7 +80,7 @@ export interface DryRunRequest {
 export type DryRunResult =
   /** The file is not a message, or its envelope is incomplete. */
   | { readonly kind: 'refused'; readonly reason: Message }
-  /** Its structure exceeds the limits, so no rule is evaluated. */
+  /** Quarantined: the message's structure exceeds the limits, so no rule is evaluated. */
   | { readonly kind: 'held'; readonly reason: string; readonly recipients: readonly string[] }
   | {
       readonly kind: 'decided';
@@ -112,20 +112,20 @@ export async function dryRunMessage(
     'bytes' in mail ? (request) => callMain('readDocuments', request) : undefined,
   );
   const results = mail.zone === 'outside' ? readClaimedResults(parsed.mail.entity.header, hostname) : null;
-  const ruleSetFor = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).book;
+  const getRuleSet = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).book;
   const authenticated = results ? withAuthentication(classification.mail, results) : classification.mail;
   const classified = {
     ...classification,
-    mail: await withContentFindings(authenticated, ruleSetFor, callMain),
+    mail: await withContentFindings(authenticated, getRuleSet, callMain),
   };
   const { facts, recipientFacts } = classified.mail;
   const keySources = new Map<string, readonly string[]>();
-  for (const [address, methods] of keysToFind(classified.mail, ruleSetFor))
+  for (const [address, methods] of keysToFind(classified.mail, getRuleSet))
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withTls = await withTlsFacts(classified.mail, classified, { callMain });
-  const recipients = planMessage(withTls, ruleSetFor).map(async (plan) => {
-    const { book: ruleSet } = ruleSetFor(plan.recipient);
+  const recipients = planMessage(withTls, getRuleSet).map(async (plan) => {
+    const { book: ruleSet } = getRuleSet(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
     const direction = getDirection(facts.zone, recipient.isOurs);
@@ -240,6 +240,7 @@ function toSpooledMail(
 export interface CandidateRuleSet {
   /** The organisation that owns it; null for the shared rule set. */
   readonly owner: string | null;
+  /** The rule set to test. */
   readonly book: RuleSet;
   /** The operator may learn nothing about organisations other than the owner. */
   readonly isRestricted?: boolean;
@@ -254,16 +255,19 @@ function dryRunRuleSets(
   return async (query) => {
     const restriction = isRestricted && owner !== null && { restrictedTo: owner };
     const facts = await callMain('facts', { ...query, ...restriction, cachedRuleSets: [] });
-    const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
+    const resolvePolicy = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
       const published = facts.newRuleSets.find((entry) => entry.position === position);
       if (!published) throw new Error('facts without their rule set');
       const isCandidate = owner === null ? published.owner === null : organisation === owner;
       return isCandidate ? compiled : { book: compileRuleSet(published.ruleSet) };
     };
     const policyByRecipient = new Map(
-      facts.recipients.map((recipientFacts) => [recipientFacts.address, policyFor(recipientFacts.ruleSet)]),
+      facts.recipients.map((recipientFacts) => [
+        recipientFacts.address,
+        resolvePolicy(recipientFacts.ruleSet),
+      ]),
     );
-    const policy = policyFor(facts.ruleSetRef);
+    const policy = resolvePolicy(facts.ruleSetRef);
     return { facts, policy, getPolicy: (recipient) => policyByRecipient.get(recipient) ?? policy };
   };
 }

@@ -8,7 +8,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { MESSAGE_MS_MAX } from '#node/formats/inspection/limits.ts';
 import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { listenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
+import { createListenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
@@ -100,7 +100,7 @@ export function createDryRunLookups(
     lookUpTls,
     challenges: { isExpected: async () => false, respond: async () => null },
     findDeliveries: unsupported('decrypts nothing'),
-    organisationOfListener: listenerOrganisationLookup(settings),
+    organisationOfListener: createListenerOrganisationLookup(settings),
     nowMs,
   });
   return withOverrides<MainPort>(handle, {

@@ -5,7 +5,7 @@ import { referencedRoutes } from '#domain/policy/steps/route.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { namedRoute } from '#node/mail/routing/mailer-table.ts';
+import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { listQueuedRoutes } from '#node/storage/queue/queue-listing.ts';
 
@@ -13,7 +13,7 @@ import { listQueuedRoutes } from '#node/storage/queue/queue-listing.ts';
 export const listRouteNames = ({ send }: Settings, owner: string | null): string[] =>
   send.routes.flatMap((row) =>
     row.name !== undefined &&
-    row === namedRoute(send.routes, row.name) &&
+    row === findNamedRoute(send.routes, row.name) &&
     (row.organisation ?? owner) === owner
       ? [row.name]
       : [],
@@ -37,6 +37,6 @@ export const routeAlerts =
     );
     const waiting = listQueuedRoutes(layout);
     return [...new Set([...used, ...waiting])]
-      .filter((name) => namedRoute(settings.send.routes, name) === null)
+      .filter((name) => findNamedRoute(settings.send.routes, name) === null)
       .map((name) => createAlert(waiting.has(name) ? 'red' : 'amber', 'route-unknown', { name }));
   };

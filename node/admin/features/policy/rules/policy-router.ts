@@ -1,4 +1,7 @@
-/** Procedures for the rule set: read, draft, publish and dry run. */
+/**
+ * Procedures for the rule set: read, draft, publish and dry run. In inputs and responses, `book` is a rule set and
+ * `doubts` are warnings.
+ */
 
 import { z } from 'zod';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
@@ -43,7 +46,7 @@ const organisation = organisationName.optional();
 const version = z.number().int().nonnegative();
 
 const address = line(320);
-const ruleSet = z.enum(['published', 'draft']);
+const ruleSetVersion = z.enum(['published', 'draft']);
 
 /** How the test message arrives. */
 const arrivalSchema = z.strictObject({
@@ -244,7 +247,7 @@ export const policyRouter = router({
     .mutation(forwardTo((services) => services.policy.undo)),
 
   explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
-    .input(z.strictObject({ organisation, mail: dryRunMail, book: ruleSet }))
+    .input(z.strictObject({ organisation, mail: dryRunMail, book: ruleSetVersion }))
     .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
   /** Like `explain`, for a message file. */
@@ -255,7 +258,7 @@ export const policyRouter = router({
     discloses: 'nothing',
     costly: true,
   })
-    .input(z.strictObject({ organisation, file: dryRunFile, book: ruleSet }))
+    .input(z.strictObject({ organisation, file: dryRunFile, book: ruleSetVersion }))
     .mutation(({ ctx, input: { file, ...selection } }) => {
       const { base64, ...connection } = file;
       return ctx.services.policy.explain({

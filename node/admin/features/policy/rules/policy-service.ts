@@ -184,7 +184,7 @@ async function explain(
   }
   const { author } = outcome;
   // How another organisation would handle the message is confidential.
-  if (isScoped && outcome.recipients.some((item) => item.organisation !== owner))
+  if (isScoped && outcome.recipients.some((recipient) => recipient.organisation !== owner))
     throw new AdminRefusal('unknown', 'policy.otherOrganisation');
   return outcome.recipients.map(({ signs, decision }) => {
     if (!signs || author === null || users.mayHaveSeat(author)) return decision;

@@ -1,4 +1,4 @@
-/** The rule set in the admin API: draft, publication and dry run. */
+/** The rule set in the admin API: draft, publication and dry run. `book` is the rule set itself. */
 
 import type { EvaluatedCondition } from '#domain/policy/analysis/explain.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
@@ -99,6 +99,7 @@ export interface DryRunDecision extends PlanResult {
   readonly reasons: readonly {
     readonly rule: string;
     readonly matched: boolean;
+    /** The reason for the result, in English. */
     readonly why: string;
     /** The rule only counts, so a later one decides. */
     readonly isMonitor?: true;

@@ -1,6 +1,7 @@
 /**
  * The facts of a dry run for an operator of one organisation. Keys and mobile numbers are shared by all organisations,
- * so their existence would reveal whom the others write to. They are withheld for addresses that this one has no mail with.
+ * so their existence would reveal the others' correspondents. They are withheld for addresses with which this
+ * organisation has exchanged no mail.
  */
 import { UNLISTED } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';

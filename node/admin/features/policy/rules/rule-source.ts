@@ -16,6 +16,7 @@ export interface SourceProblem extends RuleSetProblem {
   readonly path: string;
 }
 
+/** The result of parsing. `book` is the rule set, or null if there are problems. */
 export type RuleSource = {
   /** Warnings about conditions that can never match. They do not prevent saving. */
   readonly doubts: readonly SourceProblem[];

@@ -27,7 +27,7 @@ export class BackupRunner {
   /** Results not yet recorded in the event log, by backup name. */
   readonly #unrecorded = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
-  readonly #checking = new Lock();
+  readonly #pollLock = new Lock();
 
   constructor(deps: ServiceDeps) {
     this.#deps = deps;
@@ -35,7 +35,7 @@ export class BackupRunner {
 
   /** Starts a backup if one is due. */
   poll(): void {
-    this.#checking
+    this.#pollLock
       .run(() => this.#runDue())
       .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'backup postponed'));
   }
@@ -60,7 +60,7 @@ export class BackupRunner {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#checking.idle();
+    await this.#pollLock.idle();
     await this.#running;
   }
 

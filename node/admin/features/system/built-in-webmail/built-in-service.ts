@@ -83,7 +83,8 @@ export function builtInWebmailService(
         port: settings.webmail?.port ?? planned.port,
         behindTls: settings.webmail?.behindTls ?? planned.behindTls,
       });
-      const state = settings.webmail?.builtIn ? 'on' : settings.hasDemoWebmail ? 'demo' : 'off';
+      const fallbackState = settings.hasDemoWebmail ? 'demo' : 'off';
+      const state = settings.webmail?.builtIn ? 'on' : fallbackState;
       return { state, address, port, behindTls, hasCertificate: usesTls(settings, layout, SECTION_NAME) };
     },
     /** Values that are not given stay as they were. */

@@ -6,6 +6,7 @@ import type { WriteBlocker } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 
 export const CLUSTER_CONDITIONS = [
+  /** The cluster is healthy. */
   'well',
   /** No other member has joined yet. */
   'alone',

@@ -45,6 +45,7 @@ export const clusterRouter = router({
   draining: readCluster
     .input(z.strictObject({ member }))
     .query(({ ctx, input }) => ctx.services.cluster.draining(input)),
+  /** Drains a member and then removes it. */
   takeOut: changeCluster
     .input(
       z.strictObject({

@@ -56,6 +56,7 @@ export interface ClusterMemberRow extends MemberSummary {
     readonly state: 'voter' | 'learner' | 'starting';
     readonly version: string;
     readonly leader: boolean;
+    /** Whether it responds. */
     readonly answers: boolean;
   } | null;
 }

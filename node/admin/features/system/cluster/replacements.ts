@@ -69,7 +69,7 @@ export function createReplacementService(deps: ServiceDeps, readStatus: () => Pr
       if (isDone) await recordEnd({ ...actor, requestId: `${actor.requestId}/end` });
       const isSame = !isDone && (running?.node === member || running?.name === member);
       const { node, name, role } = isSame ? running : requireReplaceable(status, member);
-      const knownNodes = status.members.map((item) => item.node);
+      const knownNodes = status.members.map((row) => row.node);
       const request = { node, name, role, known: knownNodes, voters: countVoters(status), withoutDrain };
       const command = { type: 'BeginReplacement', ...request } as const;
       await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, actor);

@@ -20,7 +20,7 @@ export function createSwitchoverService(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
 ) {
-  async function switchoverOf(view: ClusterView, hasFormerVoter: boolean): Promise<SwitchoverRow | null> {
+  async function loadSwitchover(view: ClusterView, hasFormerVoter: boolean): Promise<SwitchoverRow | null> {
     const { members } = view;
     if (members.length !== 2) return null;
     const stored = await ledger.readStream(CLUSTER_STREAM);
@@ -34,15 +34,16 @@ export function createSwitchoverService(
       recorded?.to ?? (isLeaving ? state.members.find(({ role }) => role === 'voter')?.node : undefined);
     const name = members.find((member) => member.node === node)?.name;
     if (node === undefined || name === undefined) return null;
-    const stage = !recorded ? 'leaving' : recorded.givenUp === '' ? 'joining' : 'undone';
-    return { node, name, stage, givenUp: recorded?.givenUp ?? '' };
+    if (!recorded) return { node, name, stage: 'leaving', givenUp: '' };
+    const { givenUp } = recorded;
+    return { node, name, stage: givenUp === '' ? 'joining' : 'undone', givenUp };
   }
 
   /** `member` is the node ID or name of the new voter; by default the standby, or the target of a running switchover. */
   async function plan({ member }: { member?: string | undefined }): Promise<SwitchoverPlan> {
     const [view, { hasFormerVoter }] = await Promise.all([cluster.view(), cluster.details()]);
     const { members } = view;
-    const row = await switchoverOf(view, hasFormerVoter);
+    const row = await loadSwitchover(view, hasFormerVoter);
     const running = row?.stage === 'undone' ? null : row;
     const fallback = running?.node ?? findPair(view)?.standby;
     if (fallback === undefined) throw clusterRefusalError('not-a-pair');
@@ -69,7 +70,7 @@ export function createSwitchoverService(
   }
 
   return {
-    findSwitchover: switchoverOf,
+    findSwitchover: loadSwitchover,
     plan,
     async begin(request: { member?: string | undefined }, actor: Actor): Promise<SwitchoverPlan> {
       const planned = await plan(request);

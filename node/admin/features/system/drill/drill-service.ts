@@ -88,7 +88,7 @@ export function createFailoverDrill(
     return event?.type === 'FailoverDrillFinished' ? event.report : null;
   }
 
-  async function ownFacts(): Promise<DrillFacts> {
+  async function loadLocalFacts(): Promise<DrillFacts> {
     const [gatewayStatus, list, offline] = await Promise.all([
       status.status({ skipPortProbes: true }),
       certificates(),
@@ -97,7 +97,7 @@ export function createFailoverDrill(
     return buildDrillFacts(settings, gatewayStatus, list, offline.untilMs !== null);
   }
 
-  async function runOwnRound(round: z.infer<typeof roundSchema>): Promise<DrillMeasurement[] | null> {
+  async function runLocalRound(round: z.infer<typeof roundSchema>): Promise<DrillMeasurement[] | null> {
     const hosts = listDrillEndpoints(settings, []).endpoints.map(({ host }) => host);
     return round.endpoints.every(({ host }) => hosts.includes(host)) ? runRound(deps, round, round.by) : null;
   }
@@ -112,7 +112,7 @@ export function createFailoverDrill(
   async function collectFacts() {
     const requests = (await listMembers()).map(async (member) => {
       const facts = member.isSelf
-        ? await ownFacts()
+        ? await loadLocalFacts()
         : await sendRequest(others, member.node, DRILL_FACTS, {}, PEER_ACTION_TIMEOUT_MS);
       return { ...member, hostname: facts?.hostname ?? '', facts };
     });
@@ -202,7 +202,7 @@ export function createFailoverDrill(
       const member = surveyed.find(({ name }) => name === gateway);
       const round = { endpoints: [...endpoints], gateways, by: actor };
       const measurements = member?.isSelf
-        ? await runOwnRound(round)
+        ? await runLocalRound(round)
         : member && (await sendRequest(others, member.node, DRILL_ROUND, round, ROUND_TIMEOUT_MS));
       if (!measurements) return [drillNote('interrupted', { gateway })];
       current = { ...drill, rounds: [...(current?.rounds ?? []), { gateway, measurements }] };
@@ -254,9 +254,9 @@ export function createFailoverDrill(
     },
   };
   const peerHandlers = [
-    peerHandler(DRILL_FACTS, ownFacts),
+    peerHandler(DRILL_FACTS, loadLocalFacts),
     peerHandler(DRILL_REPORT, () => current),
-    peerHandler(DRILL_ROUND, runOwnRound),
+    peerHandler(DRILL_ROUND, runLocalRound),
   ];
   return { service, peerHandlers };
 }

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
+import { buildDeviceListeners } from '#node/mail/receive/device-listeners.ts';
 import { type SharedCertificateServer, usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
@@ -27,7 +27,7 @@ export interface Gateway extends Endpoints {
   readonly name: string;
   /** The host at which the other gateways reach it; for a standalone gateway, its host name. */
   readonly host: string;
-  /** It has never described itself, so its listeners are taken to be like ours. */
+  /** The gateway has never reported its listeners, so they are assumed to match this gateway's. */
   readonly isAssumed: boolean;
 }
 
@@ -62,9 +62,11 @@ export function describeOwnEndpoints({
       : [];
   const hasTls = (server: SharedCertificateServer): boolean => usesTls(settings, layout, server);
   const listeners = [
-    ...receive.listeners.flatMap((item) => toEndpoints(item.zone, item.name, item, item.port)),
-    ...listenersForDevices(settings).flatMap((item) =>
-      toEndpoints('submission', item.name, item, item.port, item.isTls),
+    ...receive.listeners.flatMap((listener) =>
+      toEndpoints(listener.zone, listener.name, listener, listener.port),
+    ),
+    ...buildDeviceListeners(settings).flatMap((listener) =>
+      toEndpoints('submission', listener.name, listener, listener.port, listener.isTls),
     ),
     ...toEndpoints('web', 'admin', web, web.port, hasTls('web')),
     ...toEndpoints('crl', 'crl', web.crl, web.crl?.port),

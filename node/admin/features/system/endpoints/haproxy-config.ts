@@ -110,7 +110,7 @@ function forwardChallenges(sections: Section[], gateways: readonly Gateway[]): b
 export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readonly string[]): HaproxyConfig {
   const warnings = new Set(assumedListenerWarnings(gateways));
   const allServers = gateways.flatMap((gateway) =>
-    gateway.listeners.map((item): Server => ({ ...item, gateway })),
+    gateway.listeners.map((listener): Server => ({ ...listener, gateway })),
   );
 
   function isUsable(server: Server): boolean {
@@ -120,11 +120,8 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
     // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
     const isLocal =
       isLoopback(address) && !isLoopback(gateway.host) && (gateways.length > 1 || !hasProxyProtocol);
-    const problem = !isHost(serverHost(server))
-      ? 'has no valid host name or address'
-      : isLocal
-        ? `listens only on ${address}`
-        : null;
+    const localProblem = isLocal ? `listens only on ${address}` : null;
+    const problem = isHost(serverHost(server)) ? localProblem : 'has no valid host name or address';
     if (problem !== null) warnings.add(`${place} ${problem}, and is left out.`);
     else if (!hasProxyProtocol)
       warnings.add(`${place} counts as down until you list the load balancer under its proxyProtocol.`);
@@ -132,7 +129,7 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
   }
 
   const usable = Object.keys(SERVICES)
-    .flatMap((service) => allServers.filter((item) => item.service === service))
+    .flatMap((service) => allServers.filter((server) => server.service === service))
     .filter(isUsable);
   const names = new Set<string>();
   const ports = new Set<number>();
@@ -145,10 +142,8 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
       // Other mail servers connect to port 25, whatever port the first outside listener has.
       let frontendPort = service === 'outside' && !ports.has(25) ? 25 : port;
       if (ports.has(frontendPort)) {
-        for (
-          frontendPort = 2525;
-          ports.has(frontendPort) || allServers.some((item) => item.port === frontendPort);
-        )
+        frontendPort = 2525;
+        while (ports.has(frontendPort) || allServers.some((server) => server.port === frontendPort))
           frontendPort++;
         warnings.add(
           `${label} is on port ${frontendPort} of the load balancer, because port ${port} is taken.`,

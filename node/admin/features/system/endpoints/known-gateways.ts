@@ -50,7 +50,7 @@ export async function listKnownGateways(deps: GatewaysDeps, reports = readReport
     .map(({ node, name, peerAddress, isSelf }) => {
       const [host] = splitAddress(peerAddress);
       const { hostname = host, listeners } = isSelf ? local : (reports[node] ?? {});
-      const assumed = local.listeners.map((item) => ({ ...item, address: '' }));
+      const assumed = local.listeners.map((listener) => ({ ...listener, address: '' }));
       return { name, host, hostname, listeners: listeners ?? assumed, isAssumed: !listeners };
     })
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));

@@ -32,7 +32,8 @@ export function insideHops(gateways: readonly Gateway[]): Hop[] {
     const listener = listeners.find(({ service }) => service === 'inside');
     if (!listener) return [];
     const isShared = gateways.filter((other) => other.hostname === hostname).length > 1;
-    const host = isWildcard(listener.address) ? (isShared ? peerHost : hostname) : listener.address;
+    const gatewayHost = isShared ? peerHost : hostname;
+    const host = isWildcard(listener.address) ? gatewayHost : listener.address;
     return isHost(host) ? [{ host, port: listener.port }] : [];
   });
   return [...new Map(hops.map((hop) => [`${hop.host} ${hop.port}`, hop])).values()];

@@ -121,8 +121,10 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       REMOTE_ACTION_TIMEOUT_MS,
     );
     if (response !== null || sinceMs === null) return response;
-    for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
-      if (((await peerStartTime(node)) ?? sinceMs) !== sinceMs) return {};
+    while (performance.now() < deadlineMs) {
+      const startedAtMs = (await peerStartTime(node)) ?? sinceMs;
+      if (startedAtMs !== sinceMs) return {};
+      await sleep(POLL_MS);
     }
     return null;
   }

@@ -13,7 +13,7 @@ export function logSettingsService(deps: ServiceDeps) {
   return {
     get: <Value>(setting: Setting<Value>): Promise<Value> =>
       loadSetting(deps.ledger, setting).catch(throwRefusal),
-    set: <Value>(setting: Setting<Value, DeciderRefusal>, value: Value, by: Actor): Promise<void> =>
-      recordSetting(deps, setting, value, by),
+    set: <Value>(setting: Setting<Value, DeciderRefusal>, value: Value, actor: Actor): Promise<void> =>
+      recordSetting(deps, setting, value, actor),
   };
 }

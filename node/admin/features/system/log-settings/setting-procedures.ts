@@ -42,10 +42,10 @@ type Reason<Declared extends LogSetting> = Declared['admin'] extends { change: {
   ? { reason: string }
   : { reason?: string | undefined };
 
-type Handler<Request> = (services: AdminServices) => (request: Request, by: Actor) => Promise<void>;
+type Handler<Request> = (services: AdminServices) => (request: Request, actor: Actor) => Promise<void>;
 
 /** The changes that depend on other state. Their feature's service checks or completes the value, and records it. */
-const OWN_HANDLERS: Readonly<Record<string, Handler<never>>> = {
+const CUSTOM_HANDLERS: Readonly<Record<string, Handler<never>>> = {
   checkpointStamps: (services) => services.checkpointStamps.configure,
   contact: (services) => services.contact.setSettings,
   pdfPolicy: (services) => services.pdf.setPolicy,
@@ -63,15 +63,15 @@ function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Re
 function guard(
   setting: Setting<unknown, DeciderRefusal>,
   field: string,
-  act: ApprovableAction,
+  action: ApprovableAction,
   harmless: Change['harmless'],
 ): ApprovableAction | Exposure {
-  if (harmless === undefined) return act;
+  if (harmless === undefined) return action;
   if (harmless === 'unless-turned-on')
-    return exposure<Record<string, unknown>>(act, {
+    return exposure<Record<string, unknown>>(action, {
       when: async (input, { logSettings }) => Boolean(input[field]) && !(await logSettings.get(setting)),
     });
-  return exposure<object>(act, {
+  return exposure<object>(action, {
     before: async (_, { logSettings }) => toFields(field, await logSettings.get(setting)),
     harmless: harmless.map((key) => `${field}.${key}`),
   });
@@ -90,12 +90,12 @@ function changeProcedure(setting: Setting<unknown, DeciderRefusal>, declared: Ch
   })
     .input(z.strictObject(shape))
     .mutation(({ ctx, input }) => {
-      const by = actorFromContext(ctx, String(input.reason));
-      const handler = OWN_HANDLERS[setting.name];
-      // The cast is safe: the type of OWN_HANDLERS matches each handler with its setting's input.
+      const actor = actorFromContext(ctx, String(input.reason));
+      const handler = CUSTOM_HANDLERS[setting.name];
+      // The cast is safe: the type of CUSTOM_HANDLERS matches each handler with its setting's input.
       return handler
-        ? handler(ctx.services)(toFields(field, input[field]) as never, by)
-        : ctx.services.logSettings.set(setting, input[field], by);
+        ? handler(ctx.services)(toFields(field, input[field]) as never, actor)
+        : ctx.services.logSettings.set(setting, input[field], actor);
     });
 }
 

@@ -49,7 +49,7 @@ function findSettingWithAddress(
   const paths = Object.entries(value).map(([key, part]) =>
     findSettingWithAddress(part, address, [...path, key]),
   );
-  return paths.find((item) => item !== null) ?? null;
+  return paths.find((match) => match !== null) ?? null;
 }
 
 /** Rejects removing an address in use: the admin UI might still work, so the operator would keep a change that stops mail. */

@@ -72,7 +72,7 @@ function createLocalChallenges(settings: Settings) {
   const servers = new Map<string, Promise<Server>>();
 
   const findKeyAuthorization = (token: string): string | undefined =>
-    [...orders.values()].flatMap(({ answers }) => answers).find((item) => item.split('.')[0] === token);
+    [...orders.values()].flatMap(({ answers }) => answers).find((answer) => answer.split('.')[0] === token);
 
   async function listen(port: number, host: string | null): Promise<Server> {
     const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url }, response) => {
@@ -99,7 +99,7 @@ function createLocalChallenges(settings: Settings) {
     (await server?.catch(() => null))?.close().closeAllConnections();
   }
 
-  /** Returns the problem, or an empty text. */
+  /** Returns the problem, or an empty string. */
   async function serve({ id, answers, ...request }: ChallengeRequest): Promise<string> {
     if (answers === null) return endOrder(id).then(() => '');
     const port = request.port;
@@ -126,7 +126,7 @@ function createLocalChallenges(settings: Settings) {
 export function createChallengeServer({ settings, gateways, others }: ChallengeDeps) {
   const local = createLocalChallenges(settings);
 
-  /** One entry for each gateway: its problem, or an empty text. */
+  /** One entry for each gateway: its problem, or an empty string. */
   async function broadcast(request: ChallengeRequest): Promise<string[]> {
     const localProblem = await local.serve(request);
     const responses = await gateways.queryAll((node) => sendRequest(others, node, ACME_CHALLENGES, request));
@@ -152,7 +152,9 @@ export function createChallengeServer({ settings, gateways, others }: ChallengeD
         results = await broadcast({ ...request, answers });
       },
       problems: () => results.filter(Boolean),
-      close: async () => void (await broadcast({ ...request, answers: null })),
+      async close() {
+        await broadcast({ ...request, answers: null });
+      },
     };
   };
 

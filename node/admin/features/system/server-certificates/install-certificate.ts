@@ -80,7 +80,7 @@ export async function installCertificate(
   return { restarts: false };
 }
 
-export const installOwnAuthority = (
+export const installInternalCaCertificate = (
   deps: RecordDeps,
   server: ServerName,
   actor: Actor,

@@ -34,7 +34,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { coversName, describeCertificate, describeFile, subjectAltNames } from './describe-certificate.ts';
 import {
   installCertificate,
-  installOwnAuthority,
+  installInternalCaCertificate,
   removeOwnCertificate,
   usesManagedFile,
 } from './install-certificate.ts';
@@ -106,11 +106,12 @@ function toServerRow(deps: ServiceDeps, server: ServerName, reports: GatewayRepo
       ? certificatePath(layout[OWN_CA_FOLDERS[server]])
       : undefined;
   const order = findActiveOrder(deps, server);
+  const fallbackSource = ownCaPath ? 'own-ca' : 'none';
   const managedSource = order?.hasIssued ? 'acme' : 'uploaded';
   const fileSource = usesManagedFile(settings, layout, server) ? managedSource : 'files';
   return {
     server,
-    source: file ? fileSource : ownCaPath ? 'own-ca' : 'none',
+    source: file ? fileSource : fallbackSource,
     certificate: describeFile(file ?? ownCaPath),
     mayUseOwnAuthority: supportsOwnCa(server),
     acme: order && {
@@ -355,7 +356,7 @@ export function serverCertificatesService(
       requireServer(server);
       if (!supportsOwnCa(server)) throw new AdminRefusal('not-allowed', 'serverCertificates.ownCaUntrusted');
       checkLogFormatFor(deps, 'ServerCertificateSet');
-      const installed = await installOwnAuthority(deps, server, actor);
+      const installed = await installInternalCaCertificate(deps, server, actor);
       saveAcmeOrder(layout, server, null);
       return getShared(server).certificate ? { ...installed, yieldsToShared: true } : installed;
     },

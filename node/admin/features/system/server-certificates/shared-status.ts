@@ -37,7 +37,7 @@ export function toGatewayStates(
     if (!serverReport) return [];
     const { problem, ownNames } = serverReport;
     if (problem !== '') return [{ name, state: 'failed', problem }];
-    if (ownNames.some((ownName) => names.some((item) => coversName(ownName, item))))
+    if (ownNames.some((ownName) => names.some((sharedName) => coversName(ownName, sharedName))))
       return [{ name, state: 'overridden', problem }];
     return [{ name, state: serverReport.sha256 === sha256 ? 'installed' : 'pending', problem }];
   });

@@ -89,7 +89,10 @@ function buildChain(
   for (let last = first; !isIssuerOf(last, last); ) {
     const subject = last;
     const next = candidates.find(
-      (item) => !chain.includes(item) && isIssuerOf(item, subject) && item.validToDate.getTime() > nowMs,
+      (candidate) =>
+        !chain.includes(candidate) &&
+        isIssuerOf(candidate, subject) &&
+        candidate.validToDate.getTime() > nowMs,
     );
     if (!next || isIssuerOf(next, next)) break;
     chain.push(next);

@@ -74,15 +74,16 @@ export function serviceAddressService(
       await check(request);
       const state = await settingsApi.state();
       const { gateway } = request;
-      const scope = !state.isMember ? 'file' : gateway === undefined ? 'cluster' : `gateway:${gateway}`;
+      const sharedScope = gateway === undefined ? 'cluster' : `gateway:${gateway}`;
+      const scope = state.isMember ? sharedScope : 'file';
       const changes = providedEntries(request).flatMap(([key, value]): RequestedEntry[] => {
         const name = `service.${key}`;
-        const appliesHere = gateway === undefined ? !PER_GATEWAY.includes(key) : gateway === settings.node;
+        const appliesLocally = gateway === undefined ? !PER_GATEWAY.includes(key) : gateway === settings.node;
         // An entry from before the cluster was created would override the shared one.
         const isInFile = state.entries.some((entry) => entry.name === name && entry.source === 'file');
         return [
           { name, scope, value: value === null ? null : JSON.stringify(value) },
-          ...(scope !== 'file' && appliesHere && isInFile ? [{ name, scope: 'file', value: null }] : []),
+          ...(scope !== 'file' && appliesLocally && isInFile ? [{ name, scope: 'file', value: null }] : []),
         ];
       });
       return settingsApi.change({ role: 'network', entries: changes }, actor);

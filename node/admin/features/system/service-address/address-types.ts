@@ -11,14 +11,14 @@ export interface GatewayAddressState {
   readonly addresses: readonly string[];
   /** Those that are on its interfaces now. */
   readonly held: readonly string[];
-  /** The interface on which VRRP runs. Null if none fits. */
+  /** The interface on which VRRP runs. Null if none matches. */
   readonly interface: string | null;
   /** `service.interface`, if it is set. */
   readonly namedInterface: string | null;
   readonly priority: number;
   /** Whether Sealgate runs keepalived there. */
   readonly isManaged: boolean;
-  /** Null unless its keepalived takes part in the election. */
+  /** Its health level in the VRRP election. Null unless its keepalived takes part. */
   readonly standing: HealthLevel | null;
   /** Why it cannot hold the addresses. */
   readonly problem: AddressProblem | null;

@@ -71,8 +71,10 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
   /** If this process was restarted, only its successor can learn the result. */
   async function awaitRestart(): Promise<void> {
     let lastRestart = await supervisor.lastRestart();
-    for (; lastRestart?.webFollows; lastRestart = await supervisor.lastRestart())
+    while (lastRestart?.webFollows) {
       await sleep(POLL_MS, null, { ref: false });
+      lastRestart = await supervisor.lastRestart();
+    }
     if (!lastRestart?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = await loadState(ledger, settingsDecider, stream);

@@ -12,7 +12,7 @@ export interface SettingsEntry {
   readonly json: string;
   /** False if the value is the default. */
   readonly isWritten: boolean;
-  /** Null if it can be changed only by editing the file on the host. */
+  /** The role that may change it. Null if it can be changed only by editing the file on the host. */
   readonly keeper: ManagingRole | null;
   /** Where the value comes from: `file`, `gateway:NAME`, `site:NAME`, `cluster` or `default`, in order of precedence. */
   readonly source: string;
@@ -73,7 +73,7 @@ export interface SettingsPreview {
 export interface SettingsOutcome {
   /**
    * `restarting`: the admin server restarts last, so poll `state` for the result. `written`: each process is a separate
-   * service, and `problem` says what to do.
+   * service, and `problem` says what to do. `in-force`: applied. `put-back`: rolled back.
    */
   readonly kind: 'unchanged' | 'in-force' | 'restarting' | 'written' | 'put-back';
   readonly problem: string;
@@ -117,6 +117,7 @@ export interface ShareRow {
   /** `dropped`: the cluster already has this value. With `differs` and `kept`, the entry stays in the file. */
   readonly action: 'shared' | 'dropped' | 'differs' | 'kept';
   readonly scope: string | null;
+  /** For `kept`: the reason. */
   readonly because: KeepReason | null;
   /** For `differs`: the value that would apply without the file's. */
   readonly clusterValue?: string;

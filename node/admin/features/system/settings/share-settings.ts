@@ -138,16 +138,16 @@ export function createSettingsSharing(
           ...(shouldShare ? ['config share'] : []),
           ...NEW_CLUSTER_VALUES.map(({ name, value }) => `config set ${name} ${value} --cluster`),
         ];
-        const facts = { cause: error, commands: commands.join('; ') };
+        const params = { cause: error, commands: commands.join('; ') };
         if (isShared)
           throw new AdminRefusal(error.code, 'cluster.createdFileOverrides', {
-            ...facts,
+            ...params,
             file: settingsFilePath(settings),
           });
         throw new AdminRefusal(
           error.code,
           shouldShare ? 'cluster.createdNotShared' : 'cluster.createdWithoutDefaults',
-          facts,
+          params,
         );
       }
     },

@@ -41,9 +41,9 @@ async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
     lookUpRecords<string>(deps, name, 'A'),
     lookUpRecords<string>(deps, name, 'AAAA'),
   ]);
-  const addresses = results.filter((item) => Array.isArray(item)).flat();
+  const addresses = results.filter((result) => Array.isArray(result)).flat();
   if (addresses.length === 0)
-    return results.find((item) => 'code' in item) ?? createFinding('name-unknown', name);
+    return results.find((result) => 'code' in result) ?? createFinding('name-unknown', name);
   const isThisHost = addresses.every((address) => ownAddresses().includes(address));
   return createFinding(isThisHost ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
 }
@@ -89,11 +89,11 @@ function probePort(settings: Settings, host: string, port: number): Promise<Find
   });
 }
 
-const portCheck = new Lock();
+const portCheckLock = new Lock();
 
 /** Checks run one at a time, because two checks of the same port would each find it taken. */
 export function checkPort(settings: Settings, host: string, port: number): Promise<Finding> {
-  return portCheck.run(() => probePort(settings, host, port));
+  return portCheckLock.run(() => probePort(settings, host, port));
 }
 
 /** Where the gateway serves its own CRL; null if the CRL URL names another server. */
@@ -117,12 +117,12 @@ export function findLoops(answers: Answers, settings: Settings): Finding[] {
     (listen && !isWildcard(listen.address)
       ? host === listen.address
       : isLoopback(host) || ownAddresses().includes(host));
-  const loopingServers: Server[] = [internalServer, relay].flatMap((item) =>
-    item && isThisHost(item.host) && ports.includes(item.port) ? [item] : [],
+  const loopingServers: Server[] = [internalServer, relay].flatMap((server) =>
+    server && isThisHost(server.host) && ports.includes(server.port) ? [server] : [],
   );
   // The internal mail server sends all outgoing mail to the gateway.
   if (internalServer && relay && serverName(internalServer) === serverName(relay)) loopingServers.push(relay);
-  return loopingServers.map((item) => createFinding('loop', serverName(item)));
+  return loopingServers.map((server) => createFinding('loop', serverName(server)));
 }
 
 /** Tests the given answers; `allAnswers` includes earlier ones. `others` are the other gateways' host names. */
@@ -184,5 +184,5 @@ export async function checkAnswers(
     ...(crlEndpoint ? [checkPort(settings, crlEndpoint.address, crlEndpoint.port)] : []),
     checkServers(),
   ]);
-  return [...new Map(findings.flat().map((item) => [item.text, item])).values()];
+  return [...new Map(findings.flat().map((finding) => [finding.text, finding])).values()];
 }

@@ -123,6 +123,7 @@ const DETAIL_CHARS_MAX = 300; // Server replies are displayed, not stored.
 
 export interface Finding {
   readonly code: keyof typeof FINDINGS;
+  /** The severity. `calm` is informational, and `bad` blocks the setup. */
   readonly tone: 'good' | 'calm' | 'warn' | 'bad';
   /** The subject of the finding; `detail` is what was observed. */
   readonly name: string;

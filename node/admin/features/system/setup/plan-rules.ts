@@ -1,4 +1,4 @@
-/** Plans what the setup does to the published rules. */
+/** Plans the setup's changes to the published rules. In field names, `book` is a rule set or its template. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';

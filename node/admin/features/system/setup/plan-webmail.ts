@@ -33,8 +33,8 @@ interface WebmailPlan {
 /** The servers that an operator has paired, split into real ones and those started with `sealgate webmail` in demo mode. */
 function pairedServers({ models, settings }: ServiceDeps): Record<'real' | 'demo', string[]> {
   const servers = models.webmail.servers().filter(({ isBuiltIn }) => !isBuiltIn);
-  const isConfiguredHere = settings.webmail !== undefined && !settings.webmail.builtIn;
-  const mayBeDemo = settings.tryOut && !isConfiguredHere;
+  const isConfiguredLocally = settings.webmail !== undefined && !settings.webmail.builtIn;
+  const mayBeDemo = settings.tryOut && !isConfiguredLocally;
   const demo = servers.filter(({ host }) => mayBeDemo && isLoopback(host)).map(({ name }) => name);
   return { demo, real: servers.map(({ name }) => name).filter((name) => !demo.includes(name)) };
 }

@@ -20,7 +20,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
-import { unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
@@ -47,10 +47,10 @@ function findPartnerSamples(models: ReadModels) {
   return {
     smime: certificates
       .listAllByAddress(DEMO_PARTNER)
-      .filter((item) => isSample(item, `smime/${item.facts.sha256}`)),
+      .filter((certificate) => isSample(certificate, `smime/${certificate.facts.sha256}`)),
     openPgp: partnerKeys
       .listByAddress(DEMO_PARTNER_PGP)
-      .filter((item) => isSample(item, `openpgp/${item.fingerprint}`)),
+      .filter((key) => isSample(key, `openpgp/${key.fingerprint}`)),
   };
 }
 
@@ -80,7 +80,7 @@ export async function eraseAccounts(
   actor: Actor,
 ): Promise<void> {
   for (const stream of accounts.map(accountStream)) {
-    const command = { type: 'EraseWebmailAccount', publicKey: unusableKey() } as const;
+    const command = { type: 'EraseWebmailAccount', publicKey: generateUnusableKey() } as const;
     await perform(deps, webmailAccountDecider, stream, command, metaForStep(actor, stream));
   }
 }
@@ -119,7 +119,7 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
   const retained = certificates.filter(
     ({ origin, facts }) => origin !== 'own-ca' || isAssigned(models, `smime/${facts.sha256}`),
   );
-  for (const { status, facts } of certificates.filter((item) => !retained.includes(item))) {
+  for (const { status, facts } of certificates.filter((certificate) => !retained.includes(certificate))) {
     const stepActor = metaForStep(actor, `revoke|${facts.sha256}`);
     if (status !== 'revoked')
       await deps.authority.revoke(facts.sha256, 'cessationOfOperation', stepActor).catch(throwRefusal);
@@ -127,7 +127,7 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
   }
   for (const { facts } of [...models.ownKeys.all()]) {
     if (facts.owner.kind !== 'person' || facts.owner.address !== address || isImported(facts)) continue;
-    const isNeeded = retained.some((item) => item.facts.keyId === facts.keyId);
+    const isNeeded = retained.some((certificate) => certificate.facts.keyId === facts.keyId);
     if (!isNeeded && !isAssigned(models, `openpgp/${facts.fingerprint}`))
       await eraseKey(deps, facts.keyId, actor);
   }
@@ -169,12 +169,12 @@ export async function removeSampleData(
   actor: Actor,
 ): Promise<void> {
   for (const address of users) await removeUser(deps, address, actor);
-  const { users: people } = deps.models;
+  const { models } = deps;
   // A sender who never needed a key is not a user.
   const isSampleSender = (sender: string): boolean =>
     domainOf(sender) === DEMO_DOMAIN &&
-    people.findDomain(sender) === null &&
-    people.findEnrolled(sender) === null;
+    models.users.findDomain(sender) === null &&
+    models.users.findEnrolled(sender) === null;
   await erasePdfPasswords(deps, isSampleSender, actor);
   const { smime, openPgp } = findPartnerSamples(deps.models);
   for (const { facts } of smime) await eraseCertificate(deps, facts.sha256, actor);

@@ -18,6 +18,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 const address = line(320).regex(/^[\x21-\x7e]+$/, FIELD_MESSAGES.asciiAddress);
+/** Whether to end demo mode. */
 const leaveTryOut = z.boolean().default(false);
 
 export const setupRouter = router({

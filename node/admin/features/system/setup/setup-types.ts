@@ -14,6 +14,7 @@ export interface SetupState {
   readonly encryption: RuleChoices | null;
   /** Whether to offer the setup: in demo mode, unless it was declined or the gateway was configured another way. */
   readonly isOffered: boolean;
+  /** Whether the gateway runs in demo mode. */
   readonly tryOut: boolean;
   /** The gateway's current host name. */
   readonly hostname: string;
@@ -38,6 +39,7 @@ export interface SetupState {
 }
 
 export interface SetupPlan {
+  /** Whether demo mode ends. */
   readonly leavesTryOut: boolean;
   readonly settings: readonly ScopedChange[];
   readonly addedDomains: readonly string[];

@@ -29,6 +29,7 @@ export const upgradeRouter = router({
   })
     .input(z.strictObject({ version, withoutDrain, minutes, reason: optionalReason }))
     .mutation(forwardTo((services) => services.upgrade.begin)),
+  /** Resumes an upgrade that has stopped. */
   goOn: changeCluster
     .input(z.strictObject({ withoutDrain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.upgrade.resume)),

@@ -227,10 +227,10 @@ function upgradeService(
   };
 }
 
-const obstacleText = (surveyResult: Obstacle): RefusalText =>
-  typeof surveyResult === 'string'
-    ? quotedText(surveyResult)
-    : { message: describeObstacle(surveyResult), messageCode: surveyResult };
+const obstacleText = (obstacle: Obstacle): RefusalText =>
+  typeof obstacle === 'string'
+    ? quotedText(obstacle)
+    : { message: describeObstacle(obstacle), messageCode: obstacle };
 
 function buildPlan(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;

@@ -65,7 +65,7 @@ export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName
 
 /** The entries that make up a user. Users can choose their display name, so matching another entry's name is not enough. */
 export function findUserEntries({ name, also: aliases }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
-  const candidates = aliases.flatMap((item) => byName.get(item) ?? []);
+  const candidates = aliases.flatMap((alias) => byName.get(alias) ?? []);
   return candidates.length < 2
     ? candidates
     : candidates.filter((entry) => entryAddresses(entry).includes(entryKey(name)));

@@ -26,7 +26,8 @@ export const directoriesRouter = router({
     discloses: 'nothing',
     exposes: exposure<{ settings: { name: string } }>('change-directory', {
       before: async ({ settings }, { directories }) => ({
-        settings: (await directories.list()).find((item) => item.settings.name === settings.name)?.settings,
+        settings: (await directories.list()).find((directory) => directory.settings.name === settings.name)
+          ?.settings,
       }),
       shows: ({ settings }) => ({ name: settings.name, settings }),
       harmless: ['settings.everyMinutes', 'settings.patienceHours'],

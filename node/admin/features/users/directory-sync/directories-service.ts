@@ -64,7 +64,7 @@ export function directoriesService(deps: Deps) {
     const stored = models.directories.find(name)?.settings;
     const isSame = stored?.startTls === startTls && stored.authority === authority;
     const isSubset = (subset: readonly string[], superset: readonly string[]) =>
-      subset.every((item) => superset.includes(item));
+      subset.every((server) => superset.includes(server));
     if (stored?.user && isSame && isSubset(servers, stored.servers) && isSubset(follow, stored.follow))
       return stored.user.password;
     throw new AdminRefusal('malformed', 'directories.passwordMissing');
@@ -113,7 +113,7 @@ export function directoriesService(deps: Deps) {
     },
     /** The password or secret is in plaintext. An empty one keeps this directory's stored one, for the same servers. */
     async set({ settings }: { settings: DirectorySettings }, actor: Actor) {
-      const usesTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
+      const usesTls = settings.startTls || settings.servers.every((server) => server.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && usesTls))
         throw new AdminRefusal('malformed', 'directories.publishingNeedsTls');
       const sealed = await withSealedPassword(settings);

@@ -11,7 +11,7 @@ export interface DirectoryRow {
   readonly settings: DirectorySettings;
   /** False until an operator has previewed and applied the first sync (`sync` with `confirmed`). */
   readonly isStarted: boolean;
-  /** `well`; `silent` (unreachable), with time and cause; or `halted` until an operator reviews the changes. */
+  /** `well` (healthy); `silent` (unreachable), with time and cause; or `halted` until an operator reviews the changes. */
   readonly condition: DirectoryCondition;
   /** Whether it has been unreachable for longer than the configured limit. */
   readonly isStale: boolean;
@@ -56,6 +56,7 @@ export interface DirectoryTest {
 export interface SeatsPreview {
   /** Number of users who have or will get a seat from this directory. */
   readonly size: number;
+  /** Users who get a seat. */
   readonly given: Sampled<string>;
   /** Users who have left the directory or their groups, or whose accounts are disabled. */
   readonly retired: Sampled<string>;
@@ -81,6 +82,7 @@ export type CertificateSkipReason =
 /** A certificate in a user's entry that is not used. */
 export interface SkippedCertificate {
   readonly address: string;
+  /** The reason it is skipped. */
   readonly why: CertificateSkipReason;
 }
 
@@ -92,6 +94,7 @@ export interface ClientCertificatesPreview {
   readonly taken: Sampled<string>;
   /** Users who no longer have one. */
   readonly gone: Sampled<string>;
+  /** Certificates that are skipped. */
   readonly passedOver: Sampled<SkippedCertificate>;
 }
 
@@ -110,6 +113,7 @@ export interface SyncWarning {
 export interface SyncPreview {
   readonly name: string;
   readonly isStarted: boolean;
+  /** The changes to the user list. */
   readonly people: ImportPreview;
   /** Null if there are no groups. */
   readonly groups: ImportPreview | null;

@@ -24,7 +24,7 @@ export interface DirectoryConcern {
 
 /** Nothing is removed when a directory is stale: users keep their last known state. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
-  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // The limit on unreachability.
+  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // `patienceHours` is the timeout.
 
 const SECRET_NOTICE_MS = 30 * DAY_MS;
 
@@ -57,11 +57,13 @@ function syncProblems(directories: readonly Directory[], nowMs: number): Directo
         ? []
         : [{ code: 'directory-unwritten', name, why: condition.unwritten, hours: 0 }];
     if (hasOnlyNameClashes(condition.reasons)) {
-      const groupNames = condition.reasons.map((item) => item.name).join('; ');
+      const groupNames = condition.reasons.map((reason) => reason.name).join('; ');
       return [{ code: 'directory-namesake', name, why: groupNames, hours: 0 }];
     }
     const details = condition.reasons
-      .map((item) => (item.what === 'rule' ? item.name : `${item.name}: ${item.before} → ${item.after}`))
+      .map((reason) =>
+        reason.what === 'rule' ? reason.name : `${reason.name}: ${reason.before} → ${reason.after}`,
+      )
       .join('; ');
     const code = breaksRule(condition.reasons) ? 'directory-ends-rule' : 'directory-halted';
     return [{ code, name, why: details, hours: 0 }];

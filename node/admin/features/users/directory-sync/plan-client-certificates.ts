@@ -50,6 +50,7 @@ export interface ClientCertificatesPlan {
   readonly size: number;
   /** Number of users who lose all certificates although one was still valid. */
   readonly vanished: number;
+  /** Certificates that are skipped. */
   readonly passedOver: readonly SkippedCertificate[];
 }
 
@@ -117,20 +118,21 @@ function entriesByUser(sources: CertificateSources): Map<string, UserEntries> {
   const withCertificates = new Map(entries.map((entry) => [entry.dn, entry]));
   const byAddress = new Map<string, UserEntries>();
   if (withCertificates.size === 0) return byAddress;
-  const isInternal = (item: string): boolean => item.includes('@') && models.users.findDomain(item) !== null;
+  const isInternal = (alias: string): boolean =>
+    alias.includes('@') && models.users.findDomain(alias) !== null;
   for (const [address, user] of users) {
     const enabledEntries = findUserEntries(user, accounts).filter((entry) => !isDisabled(entry, atMs));
     if (!enabledEntries.some(({ dn }) => withCertificates.has(dn))) continue;
     if (![address, ...user.also].some(isInternal)) continue;
     const eligible = withAllAddresses(enabledEntries);
-    const shared = enabledEntries.flatMap((item) => {
-      const entry = withCertificates.get(item.dn);
-      if (!entry || eligible.includes(item)) return [];
-      const others = enabledEntries.filter((other) => other !== item).flatMap(entryAddresses);
+    const shared = enabledEntries.flatMap((account) => {
+      const entry = withCertificates.get(account.dn);
+      if (!entry || eligible.includes(account)) return [];
+      const others = enabledEntries.filter((other) => other !== account).flatMap(entryAddresses);
       return [
         {
           name:
-            entryAddresses(item).find((candidateAddress) => !others.includes(candidateAddress)) ?? address,
+            entryAddresses(account).find((candidateAddress) => !others.includes(candidateAddress)) ?? address,
           entry,
         },
       ];
@@ -191,14 +193,14 @@ function parseCertificates(value: Uint8Array): X509Certificate[] {
 /** Whether the gateway holds its private key, because it published the certificate or someone had that key recertified. */
 const isGatewayCertificate = (models: Models, facts: CertificateDetails): boolean =>
   findOwnKey(models, facts) !== null ||
-  models.certificates.listByKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);
+  models.certificates.listByKey(facts.publicKeySha256).some((stored) => stored.facts.keyId !== null);
 
 function rejectionReason(
   { models, lists, atMs }: CertificateSources,
   address: string,
   { facts, parsed }: FoundCertificate,
 ): CertificateSkipReason | null {
-  const belongsToUser = (item: string): boolean => lists.findPrimaryAddress(item) === address;
+  const belongsToUser = (candidate: string): boolean => lists.findPrimaryAddress(candidate) === address;
   if (!facts.addresses.some(belongsToUser)) return 'other-address';
   if (!facts.usages.includes('encrypt')) return 'no-encryption';
   if (facts.notAfter < atMs) return 'expired';
@@ -209,7 +211,7 @@ function rejectionReason(
   if (issuers.some(({ sha256 }) => isDistrustedOrRevoked(models.certificates.get(sha256))))
     return 'distrusted';
   const owners = models.certificates.listAddressesByKey(facts.publicKeySha256);
-  return owners.every((item) => facts.addresses.includes(item)) ? null : 'other-address';
+  return owners.every((owner) => facts.addresses.includes(owner)) ? null : 'other-address';
 }
 
 const isDistrustedOrRevoked = (stored: KnownCertificate | null): boolean =>

@@ -60,9 +60,9 @@ export function planSeats(sources: SeatSources): SeatsPlan {
   const changes: SeatChange[] = [];
   const operators: string[] = [];
   let size = 0;
-  for (const [id, item] of eligible) {
-    const change = planSeatChange(sources, item, seatsByAccount.get(id));
-    if (change === 'operators') operators.push(item.address);
+  for (const [id, candidate] of eligible) {
+    const change = planSeatChange(sources, candidate, seatsByAccount.get(id));
+    if (change === 'operators') operators.push(candidate.address);
     else {
       size += 1;
       if (change) changes.push(change);
@@ -90,7 +90,9 @@ function findEligibleUsers(
       .filter((entry) => !isDisabled(entry, atMs) || keepsSeat(toAccount(entry).id))
       .map(toAccount);
     if (activeAccounts.length === 0 || !isInSeatGroup(key)) continue;
-    const address = [name, ...aliases].find((item) => item.includes('@') && models.users.findDomain(item));
+    const address = [name, ...aliases].find(
+      (candidate) => candidate.includes('@') && models.users.findDomain(candidate),
+    );
     if (address === undefined) {
       externalCount += 1;
       continue;
@@ -104,7 +106,7 @@ function findEligibleUsers(
       byAddress.set(addressKey(address), { address, account: holder ?? activeAccounts[0]!, isPrimary });
   }
   return {
-    eligible: new Map([...byAddress.values()].map((item) => [item.account.id, item])),
+    eligible: new Map([...byAddress.values()].map((candidate) => [candidate.account.id, candidate])),
     strangers: externalCount,
   };
 }

@@ -35,7 +35,7 @@ interface LostGroupsInput {
   readonly empty: readonly string[];
   readonly groupEntries: readonly DirectoryEntry[];
   /** The keys of the users before the sync; `before` gives each one's groups. */
-  readonly people: readonly string[];
+  readonly users: readonly string[];
   readonly before: (key: string) => ReadonlySet<string>;
   /** Number of users who lose their seats through a groups file, whose earlier contents are unknown. */
   readonly lostViaGroupsFile: number;
@@ -48,7 +48,7 @@ interface LostGroupsInput {
 function lostGroups({
   empty,
   groupEntries,
-  people: users,
+  users,
   before,
   lostViaGroupsFile,
 }: LostGroupsInput): HaltReason[] {
@@ -133,7 +133,7 @@ export function planSync(
   const lost = lostGroups({
     empty: emptyGroups,
     groupEntries: contents.groups,
-    people: [...users.before.keys()],
+    users: [...users.before.keys()],
     before,
     lostViaGroupsFile: (groups === null ? (seats?.changes ?? []) : []).filter(
       ({ kind, address }) =>
@@ -142,7 +142,7 @@ export function planSync(
   });
   const halts = [
     ...lostUsers(settings, users),
-    ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((item) => item.name === name))].map((halt) => {
+    ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((halt) => halt.name === name))].map((halt) => {
       const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
       return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
@@ -151,7 +151,7 @@ export function planSync(
       : []),
     ...(seats ? lostSeats(settings, seats) : []),
     ...lostCertificates(settings, certificates),
-    ...[...new Set([users, groups].flatMap((item) => item?.preview.idleRules ?? []))].map(
+    ...[...new Set([users, groups].flatMap((planned) => planned?.preview.idleRules ?? []))].map(
       (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
     ),
   ];
@@ -226,7 +226,7 @@ const exceedsLossLimit = (lost: number, size: number, { vanishPercentMax }: Dire
 function lostUsers(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
   const lostAttributes = change.changed.filter(({ name, attributes }) =>
     Object.keys(before.get(entryKey(name))?.attributes ?? {}).some(
-      (item) => !Object.hasOwn(attributes, item),
+      (attribute) => !Object.hasOwn(attributes, attribute),
     ),
   );
   const lost = change.gone.length + lostAttributes.length;
@@ -399,7 +399,7 @@ function createMembershipLookup(
     const key = entryKey(group);
     const cached = ancestorCache.get(key);
     if (cached) return cached;
-    const ancestors = withAncestorGroups([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
+    const ancestors = withAncestorGroups([group], (member) => groups.get(member)?.groups ?? []).map(entryKey);
     ancestorCache.set(key, ancestors);
     return ancestors;
   };
@@ -408,10 +408,10 @@ function createMembershipLookup(
     // As in rules, a file may name the user by an address that is no longer the primary one.
     const others = (user?.also ?? [])
       .map(entryKey)
-      .filter((item) => item.includes('@') && groups.has(item) && lists.findPrimaryAddress(item) === key);
+      .filter((alias) => alias.includes('@') && groups.has(alias) && lists.findPrimaryAddress(alias) === key);
     const directGroups = [
       ...(user?.groups ?? []),
-      ...[key, ...others].flatMap((item) => groups.get(item)?.groups ?? []),
+      ...[key, ...others].flatMap((member) => groups.get(member)?.groups ?? []),
     ];
     return new Set(directGroups.flatMap(getAncestors));
   };

@@ -64,15 +64,17 @@ function withExternalGroups(
     const { dn } = group;
     const parts = new Set([group]);
     for (const part of parts)
-      for (const sameNameGroup of listMembers(part).flatMap((item) => sameNameGroups.get(dnKey(item)) ?? []))
+      for (const sameNameGroup of listMembers(part).flatMap(
+        (member) => sameNameGroups.get(dnKey(member)) ?? [],
+      ))
         parts.add(sameNameGroup);
     if (parts.size === 1 && !sameNameGroups.has(dnKey(dn))) return group;
     const members = new Set(
-      [...parts].flatMap(listMembers).filter((item) => !sameNameGroups.has(dnKey(item))),
+      [...parts].flatMap(listMembers).filter((member) => !sameNameGroups.has(dnKey(member))),
     );
     // Keep a parent group that was not read, since it has no member list through which it could be reached.
     const parents = attributeTexts(group, 'memberof').filter(
-      (item) => !sameNameGroups.has(dnKey(dn)) || !readDns.has(dnKey(item)),
+      (parent) => !sameNameGroups.has(dnKey(dn)) || !readDns.has(dnKey(parent)),
     );
     const attributes = {
       ...group.attributes,

@@ -41,7 +41,7 @@ function sortByDependency(changes: readonly SeatChange[]): SeatChange[] {
       chain.add(next);
       next = next.kind === 'retire' ? undefined : leaving.get(addressKey(next.address));
     }
-    for (const item of [...chain].reverse()) sorted.add(item);
+    for (const step of [...chain].reverse()) sorted.add(step);
   }
   return [...sorted];
 }
@@ -81,8 +81,8 @@ function buildDrafts(
   const { id, name } = change.account;
   const link = { directory, id };
   const language = users.findDomain(address)?.settings.language ?? 'en';
-  const linkedAccountId = (item: string): string | null => {
-    const state = users.getState(addressKey(item));
+  const linkedAccountId = (userAddress: string): string | null => {
+    const state = users.getState(addressKey(userAddress));
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
   // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.

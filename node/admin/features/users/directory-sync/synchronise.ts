@@ -77,7 +77,7 @@ export async function synchronise(
   if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name }, actor);
   const directory = directoryKey(name);
   const listed = new Set(
-    certificates.changes.map(({ address }) => address).filter((item) => users.before.has(item)),
+    certificates.changes.map(({ address }) => address).filter((address) => users.before.has(address)),
   );
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
@@ -222,7 +222,9 @@ export function createReadScheduler(): ReadScheduler {
   const lock = new Lock();
   return {
     enqueue: (read) => lock.run(read),
-    recordRead: (name, atMs) => void lastRead.set(name.toLowerCase(), atMs),
+    recordRead(name, atMs) {
+      lastRead.set(name.toLowerCase(), atMs);
+    },
     lastReadAtMs: (name) => lastRead.get(name.toLowerCase()) ?? null,
   };
 }

@@ -93,10 +93,12 @@ export const directoryRouter = router({
     };
   }),
 
+  /** A user's groups and attributes, as the rules see them. */
   about: readForRules
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.about(input)),
 
+  /** Like `about`, with the source of each fact. */
   person: readForRules
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.person(input)),

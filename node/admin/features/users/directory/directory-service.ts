@@ -35,6 +35,7 @@ export function directoryService(
       }
     : deps.directoryCache;
   return {
+    /** `circles` are the cycles of nested groups. */
     async lists(): Promise<{
       readonly lists: readonly ImportedListRow[];
       readonly circles: readonly (readonly string[])[];

@@ -131,11 +131,11 @@ function createSeatAssigner(
     const user = users.getState(address);
     if (kind !== 'user' && user.status !== 'enrolled') return { seat: kind };
     if (isErased(models, address)) return { seat: 'refused', note: ERASED_NOTE };
-    const offset = actor?.atMs ?? 0;
+    const atMs = actor?.atMs ?? 0;
     const isRename = user.status === 'enrolled' && !user.link && isDamaged(user.name) && isUsable(name);
     const command: UserCommand = isRename
-      ? { type: 'ChangePerson', name, language: user.language, at: offset }
-      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: offset };
+      ? { type: 'ChangePerson', name, language: user.language, at: atMs }
+      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: atMs };
     const predicted = userDecider.decide(command, user);
     if (predicted.kind !== 'refused') seen.add(address);
     const result =

@@ -57,7 +57,9 @@ export async function openTable(
     return { ...common, format: 'csv', rows: () => parseRows(createCsvReader({ skipsSpaces: true })) };
   // The columns are known only after the last entry.
   const titles: string[] = [];
-  for await (const _ of parseRows(createLdifReader(titles, warn)));
+  for await (const _ of parseRows(createLdifReader(titles, warn))) {
+    // This pass only collects the titles.
+  }
   async function* rows(): AsyncGenerator<TableRow[]> {
     yield [{ line: 0, cells: titles }];
     yield* parseRows(createLdifReader(titles, () => {}));

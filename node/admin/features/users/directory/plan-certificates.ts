@@ -87,8 +87,8 @@ function planEntry(
   // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
   // (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
-  const toBundle = (item: KnownCertificate): Uint8Array => {
-    const { certificate, chain } = toOwnCertificate(models, item, '');
+  const toBundle = (stored: KnownCertificate): Uint8Array => {
+    const { certificate, chain } = toOwnCertificate(models, stored, '');
     return certificatesOnly([certificate, ...chain]);
   };
   const values = [

@@ -159,7 +159,7 @@ function buildPages(
   return rowPages.map((page) => deflate(JSON.stringify(toPage(JSON.parse(inflateRawSync(page).toString())))));
 }
 
-/** Removals come last, so that an interrupted import has taken nobody out of the list. */
+/** Removals come last, so that an interrupted import has removed nobody from the list. */
 function buildEvents(
   { change, preview }: PlannedImport,
   directory: DirectoryProjection,

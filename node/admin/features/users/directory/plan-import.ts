@@ -24,8 +24,8 @@ export interface PlannedImport {
   readonly preview: ImportPreview;
 }
 
-/** A published rule set. */
 export interface PublishedRules {
+  /** The published rule set. */
   readonly book: RuleSet;
 }
 

@@ -64,7 +64,7 @@ export function* readGroups(
     }
     const group = names.spelling(groupName);
     const problemsBefore = problems.length;
-    for (const address of getAddresses(row).filter((item) => item !== entryKey(group))) {
+    for (const address of getAddresses(row).filter((candidate) => candidate !== entryKey(group))) {
       addMembership(address, group);
       groupAddressAliases.set(address, [groupAddressKey(group)]);
     }

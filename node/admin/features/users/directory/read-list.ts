@@ -189,7 +189,7 @@ function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<
   const getGroups = (key: string): readonly string[] => groups.get(key) ?? [];
   const userAddresses = new Set(users.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
   const groupAddresses = members.entries.filter(
-    (item) => isGroupAddress(item) && !userAddresses.has(item.name),
+    (member) => isGroupAddress(member) && !userAddresses.has(member.name),
   );
   const entries = [...users.entries, ...groupAddresses].map(
     ({ name, also, attributes, groups: directGroups }) => {

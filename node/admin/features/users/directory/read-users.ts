@@ -166,8 +166,8 @@ function readAddresses(row: Row, warn: Warn): FoundAddresses & { readonly signIn
     .cells('address', 'aliases')
     .toSorted((a, b) => hasOnlyAliases(a) - hasOnlyAliases(b))
     .map((cell) => ({ cell, ...parseCellAddresses(cell.text) }));
-  const addresses = [...new Set(parsedCells.flatMap((item) => item.addresses))];
-  const invalid = [...new Set(parsedCells.flatMap((item) => item.invalid))];
+  const addresses = [...new Set(parsedCells.flatMap((parsed) => parsed.addresses))];
+  const invalid = [...new Set(parsedCells.flatMap((parsed) => parsed.invalid))];
   const conflicting = parsedCells.find(
     ({ cell, addresses: [first] }) =>
       cell.role === 'address' && first !== undefined && first !== addresses[0],

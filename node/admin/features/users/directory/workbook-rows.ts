@@ -17,7 +17,7 @@ import type { Warn } from './import-warnings.ts';
 const PART_BYTES_MAX = 200 * 1024 * 1024; // Unpacked. A sheet of 100,000 rows and 40 columns has about 150 MB.
 const PARTS_MAX = 10_000;
 const COLUMNS_MAX = 1000;
-const LONG_STRING_CHARS = 300; // From here on, deflating saves more than it adds.
+const LONG_STRING_CHARS = 300; // Above this length, deflating saves more than it adds.
 
 const unreadable = (problem: RefusalText): AdminRefusal =>
   new AdminRefusal('malformed', 'tables.unreadableWorkbook', { problem });
@@ -50,7 +50,9 @@ export async function openWorkbook(
     const elements: Attributes[] = [];
     for await (const _ of parsePart(path, {
       open: (name, attributes) => name === elementName && elements.push(attributes),
-    }));
+    })) {
+      // The handler collects the elements.
+    }
     return elements;
   };
   const relations = await readElements('xl/_rels/workbook.xml.rels', 'Relationship');
@@ -126,7 +128,9 @@ async function readSharedStrings(parsePart: ParsePart, path: string): Promise<Sh
   const text = createCellTextCollector();
   const close = (name: string, content: string): unknown =>
     name === 'si' ? strings.push(compress(text.take())) : text.close(name, content);
-  for await (const _ of parsePart(path, { close }));
+  for await (const _ of parsePart(path, { close })) {
+    // The handler collects the strings.
+  }
   return (index) => {
     const entry = strings[index] ?? '';
     return typeof entry === 'string'

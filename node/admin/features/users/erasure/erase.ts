@@ -48,7 +48,7 @@ import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
-import { closePdfMailbox, unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { closePdfMailbox, generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -144,7 +144,7 @@ export function choosePseudonym({ erasures, users }: ReadModels, { address, alia
   return {
     pseudonym: newPseudonym(randomBytes(16).toString('hex'), ourDomain),
     salt,
-    digests: [address, ...aliases].map((item) => addressDigest(salt, item)),
+    digests: [address, ...aliases].map((name) => addressDigest(salt, name)),
   };
 }
 
@@ -217,7 +217,7 @@ function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Reco
     'pdf-password': (id, actor) =>
       run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, actor),
     async mailbox(_, actor) {
-      const command = { type: 'EraseWebmailAccount', publicKey: unusableKey(), at } as const;
+      const command = { type: 'EraseWebmailAccount', publicKey: generateUnusableKey(), at } as const;
       for (const { suffix } of models.webmail.listAccounts(address))
         await run(
           webmailAccountDecider,

@@ -36,8 +36,11 @@ export interface ErasurePreview {
   readonly address: string;
   /** False if there is no erasable data. */
   readonly isPossible: boolean;
+  /** What is erased. */
   readonly goes: readonly { readonly kind: ErasedKind; readonly count: number }[];
+  /** What must be retained. */
   readonly remains: readonly Remaining[];
+  /** The consequences of the erasure. */
   readonly follows: readonly Consequence[];
   /** The number of events from which the address or name is removed. */
   readonly events: number;
@@ -107,8 +110,8 @@ export function erasureService(deps: ErasureDeps) {
      */
     async proof({ address: input, position }: { address: string; position: string | null }): Promise<string> {
       const address = addressKey(parseAddressInput(input));
-      const ended = erasures.listByAddress(address).filter((item) => item.underWay === null);
-      const erasure = ended.findLast((item) => position === null || String(item.position) === position);
+      const ended = erasures.listByAddress(address).filter((record) => record.underWay === null);
+      const erasure = ended.findLast((record) => position === null || String(record.position) === position);
       if (!erasure) throw new AdminRefusal('unknown', 'erasure.noStatement');
       const proof = await createErasureProof(deps.ledger, erasure.position, address).catch(throwRefusal);
       if (proof === null) throw new AdminRefusal('not-allowed', 'erasure.statementRedacted');

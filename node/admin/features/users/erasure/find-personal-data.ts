@@ -92,7 +92,7 @@ function addCertificates(models: ReadModels, address: string, result: PersonalKe
     if (losesOnlyKey) result.assignments.push(...assigned);
     const isRevokedByCa = models.externalIssuing
       .listByHolder(address)
-      .some((item) => item.sha256 === sha256 && item.autoRevoke);
+      .some((order) => order.sha256 === sha256 && order.autoRevoke);
     if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked' && !isRevokedByCa)
       result.counts.foreign += 1;
   }
@@ -107,7 +107,7 @@ function listOtherAddresses(
 ): string[] {
   return addresses
     .map(addressKey)
-    .filter((item) => item !== address && (models.erasures.findLatest(item)?.position ?? 0n) < since);
+    .filter((other) => other !== address && (models.erasures.findLatest(other)?.position ?? 0n) < since);
 }
 
 const assignedElsewhere = ({ keyAssignments }: ReadModels, key: string, address: string): string[] =>
@@ -196,8 +196,12 @@ function findErasable(
     seat: addressIf(hasSeat),
     request: addressIf(models.externalIssuing.getRequest(address).status !== 'none'),
     deputy: [...models.delegations.all()]
-      .filter((item) => item.until > nowMs && [item.address, item.deputy].map(addressKey).includes(address))
-      .map((item) => addressKey(item.address)),
+      .filter(
+        (delegation) =>
+          delegation.until > nowMs &&
+          [delegation.address, delegation.deputy].map(addressKey).includes(address),
+      )
+      .map((delegation) => addressKey(delegation.address)),
     'upload-link': models.contact.listLinkIds(address),
     assignment: keys.assignments,
     'own-certificate': keys.ownCertificates,
@@ -240,10 +244,12 @@ async function findRetainedData(
 ): Promise<Remaining[]> {
   const { models, ledger } = deps;
   const remains: Remaining[] = [];
-  const addRemaining = (kind: RemainingKind, applies: boolean): void =>
-    void (applies && remains.push({ kind, count: 0, names: [] }));
-  const addCounted = (kind: RemainingKind, count: number, names: readonly string[] = []): void =>
-    void (count > 0 && remains.push({ kind, count, names }));
+  const addRemaining = (kind: RemainingKind, applies: boolean): void => {
+    if (applies) remains.push({ kind, count: 0, names: [] });
+  };
+  const addCounted = (kind: RemainingKind, count: number, names: readonly string[] = []): void => {
+    if (count > 0) remains.push({ kind, count, names });
+  };
   const isCluster = (await deps.cluster.view()).mode !== 'single';
   const hasSecrets = erasable['data-key'] !== undefined;
   addRemaining('log', true);

@@ -1,4 +1,4 @@
-/** Collects the addresses and names by which the event log knows a person, including those that they no longer have. */
+/** Collects the addresses and names by which the event log knows a data subject, including those that they no longer have. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -21,7 +21,7 @@ const NAME_ATTRIBUTE =
 const PHONE_ATTRIBUTE = /phone|mobi|tele|handy/i;
 
 export interface FoundIdentity extends Identity {
-  /** The person's addresses that this erasure leaves alone. */
+  /** The data subject's addresses that this erasure leaves alone. */
   readonly otherAddresses: readonly string[];
   readonly hasNamesake: boolean;
 }
@@ -51,7 +51,7 @@ export async function identifySubject(
     ...aliasKeys.filter(isAddress),
   ];
   const others = [...new Set(related.map(addressKey))].filter(
-    (item) => item !== address && !isPseudonym(item),
+    (other) => other !== address && !isPseudonym(other),
   );
   const aliases = others.filter(isAlias);
 
@@ -65,8 +65,8 @@ export async function identifySubject(
     ...(await readRecordedNames(deps, address, data)),
     // Only the first part of a distinguished name is the entry's own, and a cloud directory has the ID there.
     ...aliasKeys
-      .filter((item) => /^cn=/i.test(item) || !/^(?:id|group):|=/.test(item))
-      .map((item) => commonName(item) ?? stripNamePrefix(item))
+      .filter((key) => /^cn=/i.test(key) || !/^(?:id|group):|=/.test(key))
+      .map((key) => commonName(key) ?? stripNamePrefix(key))
       .filter((name) => !aliasKeys.includes(idKey(name))),
     ...attributeValues(NAME_ATTRIBUTE),
   ];
@@ -79,11 +79,11 @@ export async function identifySubject(
     address,
     aliases,
     accounts: aliasKeys
-      .filter((item) => !isAddress(item) && !/^(?:id|group):/.test(item) && isExclusiveToSubject(item))
+      .filter((key) => !isAddress(key) && !/^(?:id|group):/.test(key) && isExclusiveToSubject(key))
       .map(entryKey),
     names: [...names, ...attributeValues(PHONE_ATTRIBUTE)],
     uniqueNames: hasNamesake ? [] : fullNames,
-    otherAddresses: others.filter((item) => !aliases.includes(item)),
+    otherAddresses: others.filter((other) => !aliases.includes(other)),
     hasNamesake,
   };
 }

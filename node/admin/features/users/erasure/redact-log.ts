@@ -1,4 +1,4 @@
-/** Searches the whole event log for one person, and redacts the events that mention them. */
+/** Searches the whole event log for one data subject, and redacts the events that mention them. */
 
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
 import { BATCH_BYTES_MAX, type RedactedContent, type StoredEvent } from '#consensus/event-log.ts';
@@ -31,7 +31,7 @@ const CALL_BYTES_MAX = 16 * 1024 * 1024; // Half of what the ledger accepts.
 const FIXED_STREAMS = new Set(['redactions', 'cluster', 'log-format']);
 /** Each stream of these categories is about one key, link, message or request. */
 const SINGLE_TOPIC = new Set(['certificate', 'openpgp', 'key', 'upload-link', 'webmail-letter', 'approval']);
-/** An interrupted erasure finds the person's names in these again, and the address in its own stream. */
+/** An interrupted erasure finds the subject's names in these again, and the address in its own stream. */
 const IDENTITY_SOURCES = new Set(['certificate', 'openpgp', 'person', 'people-list']);
 /** The ledger applies this much in one append. */
 const ATOMIC_MAX = { events: 100, bytes: 1024 * 1024 };
@@ -59,7 +59,7 @@ interface Search {
   readonly subject: DataSubject;
   readonly data: PersonalData;
   readonly testedAttributes: ReadonlySet<string>;
-  /** The streams that have turned out to concern the person. */
+  /** The streams that have turned out to concern the data subject. */
   readonly subjectStreams: Set<string>;
   readonly keptKeys: Set<string>;
   readonly keptLists: Set<string>;
@@ -187,7 +187,7 @@ function testedAttributes({ policy, organisations }: ReadModels): Set<string> {
   );
 }
 
-/** Null if the event cannot concern the person. An unchanged payload is the same object. */
+/** Null if the event cannot concern the data subject. An unchanged payload is the same object. */
 function redactedContent(event: StoredEvent, search: Search): RedactedContent | null {
   const { subject, subjectStreams } = search;
   const { position, redacted, stream, actor, reason } = event;
@@ -250,14 +250,14 @@ function redactedPayload(
   return redactRecord(stream, payload, subject, { isOwn, isAboutSubject });
 }
 
-/** Whether a certificate or key that names the person is still needed with its contents. */
+/** Whether a certificate or key that names the data subject is still needed with its contents. */
 function staysInUse(category: string, id: string, { models, data, subject }: Search): boolean {
   const { erasable, blockedStreams } = data;
   const erasedIds = [erasable.certificate, erasable['own-certificate'], erasable['openpgp-key']].flat();
   if (erasedIds.includes(id) || blockedStreams.includes(`${category}/${id}`)) return false;
   if (category === 'certificate')
     return models.certificates.get(id) !== null && !models.certificates.isErased(id);
-  // An update may have dropped the person from a key that someone else still uses.
+  // An update may have dropped the data subject from a key that someone else still uses.
   const { addresses, userIds } = models.partnerKeys.get(id)?.facts ?? {};
   return someString([addresses, userIds], (text) => subject.hasAddressIn(text));
 }

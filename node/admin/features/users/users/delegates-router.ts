@@ -24,6 +24,7 @@ export const delegatesRouter = router({
     .input(
       z.strictObject({
         address,
+        /** The delegate's address. */
         deputy: address,
         fromMs: time,
         untilMs: time,

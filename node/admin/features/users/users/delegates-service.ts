@@ -20,6 +20,7 @@ import { parseAddressInput } from './parse-address.ts';
 export interface DelegateRow {
   /** The absent user's address. */
   readonly address: string;
+  /** The delegate's address. */
   readonly deputy: string;
   readonly fromMs: number;
   /** Exclusive. */

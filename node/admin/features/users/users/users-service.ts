@@ -1,6 +1,6 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
-import { canonicalDomain, domainOf as domainPart, parseMailbox } from '#domain/formats/address/address.ts';
+import { canonicalDomain, domainOf, parseMailbox } from '#domain/formats/address/address.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import {
   type MailDomainCommand,
@@ -48,7 +48,7 @@ export interface MailDomainRow {
   readonly published: boolean | null;
   /** Its active users. */
   readonly users: number;
-  /** The same, plus one if it has domain keys. */
+  /** The number of enrolled addresses: its active users, plus one if it has domain keys. */
   readonly people: number;
   readonly sinceMs: number;
 }
@@ -131,7 +131,7 @@ export function usersService(deps: ServiceDeps) {
     /** Null if `name` is neither an address nor a domain. */
     async locate({ name }: { name: string }): Promise<LocatedName | null> {
       const parsed = parseMailbox(name);
-      const domain = parsed.ok ? domainPart(parsed.address.text) : canonicalDomain(name);
+      const domain = parsed.ok ? domainOf(parsed.address.text) : canonicalDomain(name);
       if (domain === null) return null;
       const isInternal = models.users.findOrganisation(`x@${domain}`) !== null;
       return { name: parsed.ok ? parsed.address.text : domain, domain, isOurs: isInternal };
@@ -157,7 +157,7 @@ export function usersService(deps: ServiceDeps) {
     },
     async domains(): Promise<readonly MailDomainRow[]> {
       const usersByDomain = Map.groupBy(models.users.people(), ({ address }) =>
-        domainPart(address).toLowerCase(),
+        domainOf(address).toLowerCase(),
       );
       return [...models.users.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({

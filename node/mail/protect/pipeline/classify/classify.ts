@@ -36,10 +36,10 @@ export async function classifyWithKeys(
     if (searched !== initial.mail) neededKeys = keysToFind(searched, getRuleSet);
   }
   const messageId = firstValue(parsed.entity.header, 'message-id');
-  const name = { spoolId: parsed.header.spoolId, messageId };
+  const messageRef = { spoolId: parsed.header.spoolId, messageId };
   const { mayHaveChanged, failed } = await findKeys(
     neededKeys,
-    name,
+    messageRef,
     Date.now(),
     callMain,
     initial.facts.clockDoubt !== undefined,

@@ -114,7 +114,7 @@ async function readOpenPgp(
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     isDamaged ||= keys.length === 0 && findStandaloneRevocations(file).length === 0;
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
-      const storedKey = storedKeys.find((item) => item.fingerprint === fingerprint);
+      const storedKey = storedKeys.find((stored) => stored.fingerprint === fingerprint);
       // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
       // only.
       const accepted = storedKey

@@ -133,14 +133,8 @@ export function findProtectedParts(
     const { kind, form } = protection;
     if (kind === 'compressed') return;
     const defaultReason = hasMarkup && kind === 'encrypted' && form !== 'file' ? 'beside-html' : 'form';
-    found.push({
-      what: kind,
-      why: inAttachedMessage
-        ? 'attached-mail'
-        : form === 'html'
-          ? 'in-html'
-          : (commonReason ?? defaultReason),
-    });
+    const reason = form === 'html' ? 'in-html' : (commonReason ?? defaultReason);
+    found.push({ what: kind, why: inAttachedMessage ? 'attached-mail' : reason });
   };
   collect(entity, false);
   return found;

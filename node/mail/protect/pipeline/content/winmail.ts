@@ -52,10 +52,10 @@ export function unpackForPdf(version: MailContent & Pick<Version, 'unpacked'>): 
 
 function unpack({ octets, entity }: MailContent, insideSignatures: boolean): UnpackResult {
   const mail = { octets, entity };
-  const lookUpMediaType = (name: string): string => lookup(name) ?? '';
+  const lookupMediaType = (name: string): string => lookup(name) ?? '';
   const result = unpackWinmail(octets, entity, {
     newBoundary,
-    lookupMediaType: lookUpMediaType,
+    lookupMediaType,
     insideSignatures,
   });
   if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnread: result !== null };

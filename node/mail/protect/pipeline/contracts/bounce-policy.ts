@@ -11,16 +11,16 @@ type Outcomes = Pick<ProtectedMail, 'bounced' | 'quarantined'>;
 /** Quarantines what would be bounced to a forged sender (RFC 5321 §6.2). */
 export function withoutBackscatter(
   { checked }: Pick<ProtectedMail, 'checked'>,
-  { bounced, quarantined: held }: Outcomes,
+  { bounced, quarantined: alreadyQuarantined }: Outcomes,
 ): Outcomes {
   const failedChecks = findSenderForgery(checked);
-  if (failedChecks === null) return { bounced, quarantined: held };
+  if (failedChecks === null) return { bounced, quarantined: alreadyQuarantined };
   const quarantined = bounced.map(({ recipient, failure, text }) => ({
     recipient,
     reason: `not bounced, because the sender is forged (${failedChecks}): ${text || failure}`,
     waitsFor: [],
   }));
-  return { bounced: [], quarantined: [...held, ...quarantined] };
+  return { bounced: [], quarantined: [...alreadyQuarantined, ...quarantined] };
 }
 
 /** The header of a queued copy, with what `send` needs to know for a bounce. */

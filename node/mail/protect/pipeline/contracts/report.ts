@@ -113,7 +113,9 @@ export const emptyReport = (spoolId: string, sender: string | null, sizeBytes: n
 });
 
 export interface RecipientResult {
+  /** Set if the message is quarantined for this recipient. */
   readonly held: QuarantinedRecipient | undefined;
+  /** Set if it is bounced. */
   readonly returned: BouncedRecipient | undefined;
   /** The copies planned for this recipient, in order. */
   readonly copies: readonly OutgoingMail[];
@@ -123,15 +125,15 @@ export interface RecipientResult {
 export function indexRecipientResults(
   message: Pick<ProtectedMail, 'outgoing' | 'quarantined' | 'bounced'>,
 ): (address: string) => RecipientResult {
-  const held = Map.groupBy(message.quarantined, ({ recipient }) => recipient.address);
-  const returned = Map.groupBy(message.bounced, ({ recipient }) => recipient.address);
+  const quarantined = Map.groupBy(message.quarantined, ({ recipient }) => recipient.address);
+  const bounced = Map.groupBy(message.bounced, ({ recipient }) => recipient.address);
   const copies = new Map<string, OutgoingMail[]>();
   for (const copy of message.outgoing)
     for (const address of new Set(copy.plannedFor))
       copies.set(address, [...(copies.get(address) ?? []), copy]);
   return (address) => ({
-    held: held.get(address)?.[0],
-    returned: returned.get(address)?.[0],
+    held: quarantined.get(address)?.[0],
+    returned: bounced.get(address)?.[0],
     copies: copies.get(address) ?? [],
   });
 }

@@ -310,6 +310,7 @@ export interface MainPort {
     waitMs: number;
     hasKey?: boolean;
   };
+  /** Queries one key source. */
   askKeySource(request: { source: string; address: string; withinMs: number }): LookupResult;
   /** An external user's OpenPGP key in binary form; null if it is unknown or revoked. */
   partnerKey(request: { fingerprint: string }): Uint8Array | null;
@@ -330,7 +331,7 @@ export interface MainPort {
   recalledWhileWaiting(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
   uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
-  /** The drafts with conditions on content that may apply to an organisation. `book` is left out for the `known` ones. */
+  /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the `known` ones. */
   contentDrafts(request: {
     organisation: string;
     known: readonly DraftVersion[];
@@ -355,7 +356,7 @@ export const findRuleSetRef = ({ recipients, ruleSetRef }: FactsResponse, recipi
 /** Everyone who gets a copy of a message: its recipients, and the delegates of absent ones. */
 export function keysByAddress({ recipients }: Pick<FactsResponse, 'recipients'>): Map<string, RecipientKeys> {
   const delegates = recipients.flatMap(({ absent }) => absent?.readers ?? []);
-  return new Map([...delegates, ...recipients].map((item) => [item.address, item]));
+  return new Map([...delegates, ...recipients].map((keys) => [keys.address, keys]));
 }
 
 /** A sender's request, by email, about an earlier message. */
@@ -388,6 +389,7 @@ export interface MailboxRequest {
 /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
 interface Deferral {
   readonly kind: 'waits';
+  /** The reason for the wait. */
   readonly why: 'registration' | 'quorum' | 'messenger';
   /** When the registration period ends. */
   readonly untilMs: number;

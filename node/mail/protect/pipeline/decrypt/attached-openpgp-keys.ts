@@ -157,7 +157,7 @@ async function extractKeys(
   for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {
-      const hasAddress = key.addresses.some((item) => addressKey(item) === addressKey(from));
+      const hasAddress = key.addresses.some((address) => addressKey(address) === addressKey(from));
       // An attached key takes precedence: it is complete, whereas Autocrypt has a minimal form.
       if (hasAddress && !keysByFingerprint.has(key.fingerprint))
         keysByFingerprint.set(key.fingerprint, { ...key, origin });

@@ -128,7 +128,8 @@ export async function decryptMessage(
       outsideTexts: new Set(),
       weakCiphers,
     };
-    const unwrapped = await (context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys)(message, context);
+    const unwrap = context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys;
+    const unwrapped = await unwrap(message, context);
     if (facts.clockDoubt && unwrapped.layers.some(isExpiredOpenPgp))
       throw clockUncertainError('the validity of the signature');
     if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
@@ -202,10 +203,12 @@ function buildVersion(
   const reassembled = parseContent(whole, payload);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const restoredMail = reassembled && normaliseLineEndings(reassembled, scratch, hasUntrustedParts);
+  const restoredMessage = reassembled && normaliseLineEndings(reassembled, scratch, hasUntrustedParts);
   // Unpack before disarming, because `winmail.dat` may contain HTML.
   const readable =
-    restoredMail && shouldUnpack ? unpackForDelivery(restoredMail) : { mail: restoredMail, notes: [] };
+    restoredMessage && shouldUnpack
+      ? unpackForDelivery(restoredMessage)
+      : { mail: restoredMessage, notes: [] };
   // One of several ciphertexts may be an attacker's, whose HTML must not exfiltrate the plaintext of another. An
   // OpenPGP file is decrypted even next to HTML, and may turn out to be a `winmail.dat`.
   const isMixed = encrypted.length > 1 || (hasUntrustedParts && encrypted[0]?.technology === 'openpgp');
@@ -221,7 +224,7 @@ function buildVersion(
   const hidesSubject = parsed !== null && wasSubjectHidden(message.entity, parsed.entity, layers);
   const flags = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
   const isUnsigned =
-    restoredMail?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
+    restoredMessage?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
   const conversions: Conversions = {
     ...(unwrapped.content.disarmed && { disarmed: true }),
     ...(isUnsigned && { signatureRemoved: true }),

@@ -86,10 +86,10 @@ const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
 
 /** The settings for the content of a CMS or OpenPGP message. A file takes the message's name without the wrapper's extension. */
-export function getPayloadSettings(mail: MailContent, { ports }: UnwrapContext): PayloadSettings {
-  const name = getFileName(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
+export function getPayloadSettings(message: MailContent, { ports }: UnwrapContext): PayloadSettings {
+  const name = getFileName(message.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
   const fileName = /^(?:smime|encrypted|msg|)$/i.test(name) ? '' : name;
-  const isFile = hasExtension(fileName) && fileName !== getFileName(mail.entity);
+  const isFile = hasExtension(fileName) && fileName !== getFileName(message.entity);
   return { scratch: ports.settings.layout.scratch, fileName, isFile };
 }
 
@@ -184,10 +184,10 @@ export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterabl
  * Each original is a multipart/signed or a CMS part. Returns null if the result exceeds the MIME limits.
  */
 export function withSignedOriginals(
-  mail: MailContent,
+  message: MailContent,
   originals: readonly MailContent[],
 ): MailContent | null {
-  if (originals.length === 0) return mail;
+  if (originals.length === 0) return message;
   const files = originals.map(({ octets, entity }, i) => {
     const isCms = entity.children.length === 0;
     return {
@@ -196,5 +196,5 @@ export function withSignedOriginals(
       octets: concatChunks(isCms ? decodedBody(octets, entity) : octets.chunks(entity.start, entity.end)),
     };
   });
-  return parseContent(attachFiles(mail.octets, mail.entity, files, newBoundary));
+  return parseContent(attachFiles(message.octets, message.entity, files, newBoundary));
 }

@@ -260,7 +260,10 @@ function reassemble(
       : hasAttached && partsWithMarkup.has(part);
     // A detached signature covers the file as it was sent.
     const name = getFileName(part.entity);
-    if (unwrapped && signatures.some((item) => item.replace(DETACHED_SIGNATURE_EXTENSION, '') === name))
+    if (
+      unwrapped &&
+      signatures.some((signature) => signature.replace(DETACHED_SIGNATURE_EXTENSION, '') === name)
+    )
       written.push(original);
     const content = unwrapped ?? (isUnsafe ? parseContent(original) : undefined);
     const safe = content && isUnsafe ? disarmContent(content, folder) : content;

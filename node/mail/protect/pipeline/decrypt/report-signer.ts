@@ -40,7 +40,8 @@ function summariseAnnouncement({
   const replyCertificateHash = replyCertificate
     ? hash('sha256', replyCertificate.certificate)
     : 'no certificate';
-  return `${certificate} ${replyCertificateHash} ${algorithms} ${untrustedSigner ? `untrusted ${replyCertificate?.others.length}` : ''}`;
+  const trust = untrustedSigner ? `untrusted ${replyCertificate?.others.length}` : '';
+  return `${certificate} ${replyCertificateHash} ${algorithms} ${trust}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Validates signer certificates through the main thread, with a short per-thread cache for frequent senders.
  *
- * Entries are keyed by the state version, so an operator's distrust or revocation applies to the next
+ * Entries are keyed by the validation revision, so an operator's distrust or revocation applies to the next
  * message. A revocation by an external CA is seen at most CACHE_TTL_MS later.
  */
 
@@ -27,18 +27,18 @@ const TIME_STEP_MS = 60_000; // Messages from the same minute share a result.
 
 const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-/** `stateVersion` comes from the message's facts; null bypasses the cache. */
+/** `validationRevision` comes from the message's facts; null bypasses the cache. */
 export async function validateSigner(
   callMain: CallMain,
   request: SignerQuery,
-  stateVersion: string | null,
+  validationRevision: string | null,
 ): Promise<SignerResult> {
-  if (stateVersion === null) return callMain('signer', request);
+  if (validationRevision === null) return callMain('signer', request);
   const hash = createHash('sha256');
   for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
   // A proven signing time is compared with revocation times, so it is not rounded.
   const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
-  const key = `${stateVersion} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
+  const key = `${validationRevision} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const cached = cache.get(key);
   if (cached) return cached;
   const response = await callMain('signer', request);
@@ -54,11 +54,7 @@ export async function validateSigner(
  */
 export async function verifyTimeStamps(
   { signature, timeStamps }: Pick<SignerReport, 'signature' | 'timeStamps'>,
-  {
-    ports,
-    atMs,
-    validationRevision: stateVersion,
-  }: Pick<UnwrapContext, 'ports' | 'atMs' | 'validationRevision'>,
+  { ports, atMs, validationRevision }: Pick<UnwrapContext, 'ports' | 'atMs' | 'validationRevision'>,
 ): Promise<TimeStampReport | null> {
   let report: TimeStampReport | null = null;
   for (const token of timeStamps) {
@@ -69,7 +65,7 @@ export async function verifyTimeStamps(
     }
     const { certificate, certificates: others } = stamp;
     const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-    const { problem, identity } = await validateSigner(ports.callMain, request, stateVersion);
+    const { problem, identity } = await validateSigner(ports.callMain, request, validationRevision);
     if (problem === null) return { outcome: 'valid', atMs: stamp.atMs, authority: identity.name };
     report = { outcome: 'not-trusted', authority: identity.name };
   }
@@ -110,9 +106,9 @@ export function bindSignatureToSender(layer: SignedLayer, { from, sender }: Unwr
     return { ...boundLayer, problem: 'not-trusted' };
   if (layer.outcome !== 'valid' || fromIndex >= 0) return boundLayer;
   const isNamedGateway =
-    from !== null && addresses.some((item) => parseDomainKeysAddress(item) === domainOf(from));
-  const problem =
-    from === null ? 'from-ambiguous' : isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
+    from !== null && addresses.some((address) => parseDomainKeysAddress(address) === domainOf(from));
+  const mismatch = isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
+  const problem = from === null ? 'from-ambiguous' : mismatch;
   const onBehalf = from !== null && matchIndex >= 0;
   return { ...boundLayer, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
 }

@@ -60,12 +60,12 @@ function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; piec
   const end = head.indexOf(HEADER_END);
   return {
     header: end < 0 ? null : parseHeader(head.subarray(0, end + 2), 0),
-    pieces: concatChunks([head], rest),
+    pieces: prependChunks([head], rest),
   };
 }
 
 /** The chunks already read from a message, followed by the rest. */
-export function* concatChunks(
+export function* prependChunks(
   alreadyRead: readonly Uint8Array[],
   rest: Iterator<Uint8Array>,
 ): Generator<Uint8Array> {

@@ -29,7 +29,7 @@ import {
   TLS_LABEL,
 } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { addLoopMarks, concatChunks } from './cloud-marks.ts';
+import { addLoopMarks, prependChunks } from './cloud-marks.ts';
 import { NeededNotices } from './needed-notices.ts';
 import { type QuarantineReason, writeToQuarantine } from './quarantine.ts';
 import { buildQueueHeader, deriveEntryId, withReentry, withReportedAddress } from './queue-header.ts';
@@ -53,7 +53,7 @@ interface CopyEntries {
   readonly replicaIds: readonly string[];
 }
 
-/** `isRetry`: an earlier attempt may have left holds that no longer apply. */
+/** `isRetry`: an earlier attempt may have left quarantine entries that no longer apply. */
 export async function enqueueMessage(
   message: ProtectedMail,
   isRetry: boolean,
@@ -159,9 +159,15 @@ export async function enqueueMessage(
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
   const holdIds = new Set<string>();
-  for (const { recipients, decideAgain, ...holdReason } of groupByQuarantineReason(message)) {
-    const held = withRedecision(withTlsRetry(withNotified(message), holdReason), decideAgain);
-    holdIds.add((await writeToQuarantine(layout, held, message.octets, recipients, holdReason)).holdId);
+  for (const { recipients, decideAgain, ...quarantineReason } of groupByQuarantineReason(message)) {
+    const quarantineHeader = withRedecision(
+      withTlsRetry(withNotified(message), quarantineReason),
+      decideAgain,
+    );
+    holdIds.add(
+      (await writeToQuarantine(layout, quarantineHeader, message.octets, recipients, quarantineReason))
+        .holdId,
+    );
   }
   if (boundEntries.size > 0) await keepOriginals(layout, withNotified(message), message.octets, boundEntries);
   if (isRetry) {
@@ -243,7 +249,7 @@ export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
     ...(header.told ?? []),
     ...notices.flatMap((notice) => notice.ruleNotices ?? []),
   ]);
-  return notified.size === 0 ? header : { ...header, told: [...notified] }; // `told` is the stored field name.
+  return notified.size === 0 ? header : { ...header, told: [...notified] }; // `told` lists the notices already sent.
 }
 
 /** If TLS has failed and no method is left, a release tries it again: the recipient's server may have been repaired. */
@@ -271,13 +277,17 @@ function groupByQuarantineReason(message: ProtectedMail): QuarantineGroup[] {
   const plans = new Map(
     message.quarantined.length > 0 ? message.plans.map((plan) => [plan.recipient, plan]) : [],
   );
-  for (const { recipient, ...held } of message.quarantined) {
+  for (const { recipient, ...quarantine } of message.quarantined) {
     const plan = plans.get(recipient.address);
-    const holdReason = { ...held, findings: plan ? relevantFindings(plan) : [] };
+    const quarantineReason = { ...quarantine, findings: plan ? relevantFindings(plan) : [] };
     // Each organisation manages its own part separately.
     const organisation = message.recipientFacts.get(recipient.address)?.organisation;
-    const key = JSON.stringify([holdReason, organisation]);
-    const group = groups.get(key) ?? { ...holdReason, organisation, recipients: [] as EnvelopeRecipient[] };
+    const key = JSON.stringify([quarantineReason, organisation]);
+    const group = groups.get(key) ?? {
+      ...quarantineReason,
+      organisation,
+      recipients: [] as EnvelopeRecipient[],
+    };
     groups.set(key, group);
     group.recipients.push(recipient);
   }
@@ -382,7 +392,7 @@ function bufferIfSmall(copy: OutgoingCopy): { readonly isSmall: boolean; readonl
     buffered.push(Uint8Array.prototype.slice.call(next.value));
     bytes += next.value.length;
   }
-  return { isSmall: false, copy: { ...copy, pieces: concatChunks(buffered, pieces) } };
+  return { isSmall: false, copy: { ...copy, pieces: prependChunks(buffered, pieces) } };
 }
 
 /** Without the first outcome, a PDF may have another password, and so links to another mailbox than before. */
@@ -416,8 +426,11 @@ export function unsentCopies(
     const next = (followedBy ?? []).filter((followUp) => !isSent(followUp));
     const remaining = next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps;
     if (isSent(copy))
-      for (const item of next)
-        unsent.set(item.header.queueId, { ...item, header: { ...item.header, createdAtMs: Date.now() } });
+      for (const followUp of next)
+        unsent.set(followUp.header.queueId, {
+          ...followUp,
+          header: { ...followUp.header, createdAtMs: Date.now() },
+        });
     else unsent.set(copy.header.queueId, remaining);
   }
   return [...unsent.values()];

@@ -11,7 +11,7 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { buildQueueId, type QueueHeader, type ReportTexts } from '#node/storage/queue/queue-header.ts';
 import { type PipelinePorts, runIdParts } from '../contracts/ports.ts';
 
-/** A binding to TLS, and each run after it, gets ids of its own, because `send` drops a file whose id it has already finished. */
+/** A TLS-bound copy and each later run get their own ids, because `send` drops a file whose id it has finished. */
 export const deriveEntryId = (
   { header }: Pick<ProtectedMail, 'header'>,
   index: number,

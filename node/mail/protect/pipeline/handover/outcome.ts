@@ -34,6 +34,7 @@ export interface RecipientOutcome {
   readonly ruleSet: RuleSetRef;
   readonly decision: FirstDecision | undefined;
   readonly queued: readonly QueuedCopy[];
+  /** Set if the message is quarantined for this recipient. */
   readonly held: Omit<QuarantinedRecipient, 'recipient'> | undefined;
   readonly isDecrypted: boolean;
   readonly access: Access;
@@ -83,7 +84,7 @@ export function describeOutcome(
       queued.set(address, [...(queued.get(address) ?? []), queuedCopy]);
     }
   }
-  const held = new Map(
+  const quarantineByAddress = new Map(
     mail.quarantined.map(({ recipient, ...quarantine }) => [recipient.address, quarantine]),
   );
   const { envelope: _envelope, session: _session, ...header } = withNotified(mail);
@@ -92,7 +93,7 @@ export function describeOutcome(
     ruleSet: ruleSetRef(plan.recipient),
     decision: decisions.get(plan.recipient),
     queued: queued.get(plan.recipient) ?? [],
-    held: held.get(plan.recipient),
+    held: quarantineByAddress.get(plan.recipient),
     isDecrypted: mail.versions.get(plan.recipient)?.opened ?? false,
     access: describeAccess(rewritten, plan.recipient),
   }));
@@ -125,7 +126,8 @@ export function unfinishedOutcomes(
     const { tlsFailure, tlsRetries } = outcome.header;
     const isAfterTls = tlsFailure !== undefined || tlsRetries !== undefined;
     const recipients: RecipientOutcome[] = [];
-    for (const recipient of new Map(outcome.recipients.map((item) => [item.plan.recipient, item])).values()) {
+    const byAddress = new Map(outcome.recipients.map((entry) => [entry.plan.recipient, entry]));
+    for (const recipient of byAddress.values()) {
       const { plan, decision } = recipient;
       if (!pendingRecipients.has(plan.recipient)) continue;
       const later = laterRuns.get(plan.recipient) ?? [];

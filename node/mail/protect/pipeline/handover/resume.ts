@@ -40,7 +40,7 @@ export function createResumePorts(ports: PipelinePorts, { recipients }: Outcome)
 }
 
 export async function resumeRun(
-  mail: DecryptedMail,
+  message: DecryptedMail,
   outcome: Outcome,
   context: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
@@ -50,13 +50,13 @@ export async function resumeRun(
   for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
   const rewrite = (recipients: readonly ResumedRecipient[]): Promise<RewrittenMail> => {
     const plans = recipients.map((recipient) => ({ ...resumedPlan(recipient), end: DELIVERED }));
-    return rewriteMessage({ ...withFirstDecisions(mail, firstDecisions), plans }, context, ports);
+    return rewriteMessage({ ...withFirstDecisions(message, firstDecisions), plans }, context, ports);
   };
 
   let recipients = outcome.recipients.map((original) =>
     withoutCopies(
       { original, copies: original.queued },
-      (copy) => !canRebuild(copy, original, mail),
+      (copy) => !canRebuild(copy, original, message),
       ports.progressEntries,
     ),
   );
@@ -86,7 +86,7 @@ export async function resumeRun(
     if (quarantine && !failed.has(address))
       quarantined.push({
         ...quarantine,
-        recipient: findByAddress(mail.header.envelope.recipients, address)!,
+        recipient: findByAddress(message.header.envelope.recipients, address)!,
       });
     const decision = remainingDecision(failed.has(address) ? { ...recipient, copies: [] } : recipient);
     if (decision) decisions.set(address, decision);
@@ -145,13 +145,13 @@ function resumedPlan({ original, copies }: ResumedRecipient): RecipientPlan {
   };
 }
 
-function canRebuild(copy: Copy, { plan, isDecrypted }: RecipientOutcome, mail: DecryptedMail): boolean {
+function canRebuild(copy: Copy, { plan, isDecrypted }: RecipientOutcome, message: DecryptedMail): boolean {
   // Content that could not be decrypted at first has been neither searched nor scanned.
-  if (copy.decrypt && !isDecrypted && mail.versions.get(plan.recipient)?.opened) return false;
+  if (copy.decrypt && !isDecrypted && message.versions.get(plan.recipient)?.opened) return false;
   const { encrypt, toClient } = copy.protection;
-  const reader = mail.recipientFacts.get(keyOwner(copy, plan.recipient));
+  const reader = message.recipientFacts.get(keyOwner(copy, plan.recipient));
   if (copy.linksFiles && !reader?.possible.webmail) return false;
-  if (encrypt === null || encrypt === 'tls' || mail.header.portalCopy) return true;
+  if (encrypt === null || encrypt === 'tls' || message.header.portalCopy) return true;
   if (toClient && isSignMethod(encrypt)) return reader?.client?.possible[encrypt] === true;
   return reader?.possible[encrypt] === true;
 }
@@ -175,7 +175,7 @@ function hasSameAccess({ plan, access }: RecipientOutcome, { passwords, mailboxe
  * a copy keep the same number, and their queue ids still differ.
  */
 function withOriginalIndexes(
-  mail: RewrittenMail,
+  message: RewrittenMail,
   recipients: readonly ResumedRecipient[],
   groupCount: number,
 ): RewrittenMail {
@@ -186,7 +186,7 @@ function withOriginalIndexes(
     ...group,
     index: copies.get(group.plannedFor[0]!)![group.pass]!.group,
   });
-  return { ...mail, groups: mail.groups.map(renumber), groupCount };
+  return { ...message, groups: message.groups.map(renumber), groupCount };
 }
 
 function resolveQuarantine(
@@ -194,10 +194,10 @@ function resolveQuarantine(
   onHold: ReadonlySet<string>,
   progressEntries: ReadonlySet<string>,
 ): Omit<QuarantinedRecipient, 'recipient'> | undefined {
-  const { held, plan } = original;
-  if (held?.rule !== undefined && progressEntries.has(releasedMarker(plan.recipient, held.rule)))
-    return { reason: LOOKUP_PENDING, waitsFor: [], decideAgain: { pastRule: held.rule } };
-  if (held || copies.length === original.queued.length) return held;
+  const { held: quarantine, plan } = original;
+  if (quarantine?.rule !== undefined && progressEntries.has(releasedMarker(plan.recipient, quarantine.rule)))
+    return { reason: LOOKUP_PENDING, waitsFor: [], decideAgain: { pastRule: quarantine.rule } };
+  if (quarantine || copies.length === original.queued.length) return quarantine;
   const lostIds = original.queued
     .filter((copy) => !copies.includes(copy))
     .flatMap(({ queueIds, replicaIds = [] }) => [...queueIds, ...replicaIds]);
@@ -207,8 +207,8 @@ function resolveQuarantine(
 
 /** A new decision makes only the copies that could not be made here. */
 function remainingDecision({ original, copies }: ResumedRecipient): FirstDecision | undefined {
-  const { decision, plan, queued, held } = original;
-  if (!decision || held) return decision;
+  const { decision, plan, queued, held: quarantine } = original;
+  if (!decision || quarantine) return decision;
   const lost = new Set(
     queued.filter((copy) => !copies.includes(copy)).map((copy) => plannedCopy(original, copy).deliverTo),
   );

@@ -82,9 +82,10 @@ export async function decryptArchived(
     isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
     isDecrypted && version.outsideText && 'text outside the protected content is attached',
   ].filter((note) => typeof note === 'string');
+  const incompleteOutcome = isDecrypted ? 'partly-decrypted' : 'failed';
   return {
     facts: {
-      outcome: hasRemainingCiphertext ? (isDecrypted ? 'partly-decrypted' : 'failed') : outcome,
+      outcome: hasRemainingCiphertext ? incompleteOutcome : outcome,
       messageId: field('message-id'),
       from: field('from'),
       date: field('date'),

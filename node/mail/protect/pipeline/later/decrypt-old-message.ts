@@ -59,8 +59,8 @@ export async function decryptOldMessage(
     ports.callMain('people', { addresses }),
   );
   // The keys of a mail domain that has since been removed still decrypt.
-  const recipients = context.facts.recipients.flatMap((item) =>
-    item.address === recipient ? { ...item, isInternal: true } : [],
+  const recipients = context.facts.recipients.flatMap((keys) =>
+    keys.address === recipient ? { ...keys, isInternal: true } : [],
   );
   const mail = await decryptMessage(
     context.mail,

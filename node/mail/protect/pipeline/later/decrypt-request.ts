@@ -156,8 +156,12 @@ async function processRequest(
   if (header.session.zone === 'inside' && isAutomaticRequest(header.envelope.sender, entity.header))
     return { ...noReply, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
   if (owner === null) {
-    const holdReason = reason('decrypt.notFromUser');
-    return { ...noReply, end: { kind: 'hold', reason: formatReason(holdReason) }, reasons: [holdReason] };
+    const quarantineReason = reason('decrypt.notFromUser');
+    return {
+      ...noReply,
+      end: { kind: 'hold', reason: formatReason(quarantineReason) },
+      reasons: [quarantineReason],
+    };
   }
   const address = ports.settings.decryptAddress ?? '';
   const { items, isTruncated } = await decryptItems(

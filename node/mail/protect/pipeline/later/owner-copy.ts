@@ -80,7 +80,10 @@ export async function buildOwnerCopy(
   const result = await protectMessage(rewritten, decrypted.facts, new Set(), ports);
   const [quarantined] = result.quarantined;
   if (quarantined) return { kind: 'hold', rule, reason: quarantined.reason, byRule: false };
-  const outgoing = result.outgoing.map((item) => ({ ...item, index: FIRST_INDEX + itemIndex }));
+  const outgoing = result.outgoing.map((outgoingCopy) => ({
+    ...outgoingCopy,
+    index: FIRST_INDEX + itemIndex,
+  }));
   return { kind: 'ready', rule, mail: { ...result, outgoing, notices: [] } };
 }
 

@@ -8,7 +8,7 @@ import type { OnlinePart } from '#domain/partners/webmail/message-status.ts';
 import type { RecallOffer, SenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { recallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
+import { createRecallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 
@@ -62,7 +62,7 @@ export async function offerRecall(
   });
   // Only the trace knows which recipients are waiting, or also got an email.
   const copies = message.quarantined.length > 0 || online.some(({ part }) => part) ? null : online;
-  const { reference, links } = await recallOffer(keys, {
+  const { reference, links } = await createRecallOffer(keys, {
     ...notice,
     spoolId: message.header.spoolId,
     copies,

@@ -16,9 +16,9 @@ export async function buildPdfInvitations(
   const sender = responsibleSender(message);
   if (sender === null) return [];
   const invitations: OutgoingNotice[] = [];
-  for (const [to, { answer }] of access) {
-    if (answer.kind !== 'waits' || answer.invitationLink === null) continue;
-    const { partnerLanguage: language, invitationLink: link, untilMs } = answer;
+  for (const [to, { answer: response }] of access) {
+    if (response.kind !== 'waits' || response.invitationLink === null) continue;
+    const { partnerLanguage: language, invitationLink: link, untilMs } = response;
     const key = `pdf-invitation ${to}`;
     const names = findDisplayNames(message, sender, to);
     const pieces = await composeNotice(message, ports, {

@@ -38,7 +38,7 @@ export async function buildRuleAlerts(
   const alertAddresses = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
   if (alertAddresses.size === 0 || (await isOwnAlert(message, ports))) return [];
   const isAutomated = envelope.sender === null || isAutomatic(message.entity.header);
-  const factsByAddress = new Map(facts.recipients.map((item) => [item.address, item]));
+  const factsByAddress = new Map(facts.recipients.map((recipient) => [recipient.address, recipient]));
   const notices: OutgoingNotice[] = [];
   for (const to of alertAddresses) {
     const { isInternal = false, language = 'en', notices: customTexts } = factsByAddress.get(to) ?? {};
@@ -80,7 +80,7 @@ const toNoticeKey = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''
 /** A mailbox may resubmit a forwarded message under its own address. */
 const isFrom = ({ facts, from }: PlannedMessage, address: string): boolean =>
   [facts.author, facts.sender, from].some(
-    (item) => item !== null && addressKey(item) === addressKey(address),
+    (candidate) => candidate !== null && addressKey(candidate) === addressKey(address),
   );
 
 async function isOwnAlert({ entity: { header } }: PlannedMessage, ports: PipelinePorts): Promise<boolean> {

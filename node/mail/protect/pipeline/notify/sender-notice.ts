@@ -176,7 +176,7 @@ function newPasswordNames({ passwords, mailboxes }: Access): string {
 /** The outcome for a recipient, from their own copy or else the last redirected one. */
 function toRecipientOutcome(
   recipient: string,
-  { held, returned, copies }: RecipientResult,
+  { held: quarantined, returned: bounced, copies }: RecipientResult,
   message: MessageWithoutNotices,
   { passwords, mailboxes }: Access,
 ): RecipientOutcome {
@@ -184,11 +184,12 @@ function toRecipientOutcome(
   const pdf = passwords.get(recipient);
   const deferral = [mailbox, pdf].find((entry) => entry?.answer.kind === 'waits')?.answer;
   if (deferral?.kind === 'waits') {
-    const { why, untilMs } = deferral;
-    return why === 'registration' ? { kind: 'registration', until: untilMs } : { kind: 'waiting' };
+    return deferral.why === 'registration'
+      ? { kind: 'registration', until: deferral.untilMs }
+      : { kind: 'waiting' };
   }
-  if (held) return { kind: 'held' };
-  if (returned) return { kind: 'returned' };
+  if (quarantined) return { kind: 'held' };
+  if (bounced) return { kind: 'returned' };
   const last = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!last) return { kind: 'deleted' };
   const files = last.copy.linksFiles && mailbox ? { files: mailboxPassword(mailbox) } : {};

@@ -53,7 +53,9 @@ export async function answerChallenge(
   const { spoolId } = message.header;
   const { response } = await ports.callMain('challengeResponse', { ...challenge, token, spoolId, problem });
   const updatePlan = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
-    plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
+    plans.map((candidate) =>
+      candidate === plan ? { ...candidate, ...change, reasons: [...candidate.reasons, reason] } : candidate,
+    );
   if (problem !== null) {
     return { ...unchanged, plans: updatePlan({}, `ACME challenge from a CA, not answered: ${problem}`) };
   }

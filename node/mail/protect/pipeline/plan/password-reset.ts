@@ -44,7 +44,7 @@ export function bounceRejectedReset(
     message.facts.author !== null && parsePdfCommands(message.facts.subject, pdfPolicy.commands).reset;
   if (!webmail && !pdf) return plans;
   const addressee = onlyAddressee(message);
-  const account = recipients.find((item) => addressKey(item.address) === addressee)?.webmail;
+  const account = recipients.find((recipient) => addressKey(recipient.address) === addressee)?.webmail;
   if (addressee !== null && !account?.belongsToOtherOrganisation && !account?.resetNeedsApproval)
     return plans;
   const failure = addressee === null ? 'reset-ambiguous' : 'reset-not-allowed';

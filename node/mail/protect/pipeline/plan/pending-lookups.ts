@@ -2,7 +2,8 @@
  * A message waits in the spool while its plan depends on a key or revocation lookup that failed. The wait counts from its
  * arrival or its release past a rule, so a restart does not extend it.
  *
- * Other recipients do not wait: the affected ones are split off into a hold, which node/mail/protect/quarantine/release-watcher.ts returns to the spool at once.
+ * Other recipients do not wait: the affected ones are split off into a quarantine entry, which
+ * node/mail/protect/quarantine/release-watcher.ts returns to the spool at once.
  */
 
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
@@ -15,7 +16,7 @@ class DirectoryPendingError extends Error {
   readonly code = 'person-unknown-yet';
 }
 
-/** The reason of a hold that only separates waiting recipients from the others. */
+/** The reason for a quarantine entry that only separates waiting recipients from the others. */
 export const LOOKUP_PENDING = 'lookup-pending';
 
 /** The message is retried (node/mail/protect/workers/fault.ts). */
@@ -34,7 +35,9 @@ export function withFailedLookups(
   for (const [address, facts] of message.recipientFacts) {
     const search = searches.get(address);
     const failed = [...(facts.failedLookups ?? []), ...(search ? [search] : [])];
-    const failedLookups = failed.map((item) => (allowsUnencrypted ? { ...item, allowsUnencrypted } : item));
+    const failedLookups = failed.map((lookup) =>
+      allowsUnencrypted ? { ...lookup, allowsUnencrypted } : lookup,
+    );
     if (failed.length > 0) recipientFacts.set(address, { ...facts, failedLookups });
   }
   return { ...message, recipientFacts };

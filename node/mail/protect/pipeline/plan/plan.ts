@@ -26,13 +26,13 @@ interface PlanResult {
 
 /** Throws if the message has to wait in the spool for a directory, a key lookup or a virus scanner. */
 export async function planDelivery(
-  mail: DecryptedMail,
+  message: DecryptedMail,
   policyContext: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<PlanResult> {
-  const { session, releasedAtMs } = mail.header;
+  const { session, releasedAtMs } = message.header;
   const decided = await decideWithScan(
-    await withTlsFacts(mail, policyContext, ports),
+    await withTlsFacts(message, policyContext, ports),
     (scanned) => decideMessage(scanned, policyContext, ports.settings.recordsDecisions),
     ports,
   );
@@ -42,16 +42,16 @@ export async function planDelivery(
   waitForDirectory(plans, session.receivedAtMs, Date.now(), slackMs);
   const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
   plans = waitForLookups(plans, waitedMs, (ports.settings.lookups?.waitMs ?? 0) + slackMs);
-  const challenge = await answerChallenge(mail, plans, ports);
-  plans = await handleRecall(mail, challenge.plans, policyContext.facts, ports);
-  plans = bounceRejectedReset(mail, plans, policyContext.facts);
+  const challenge = await answerChallenge(message, plans, ports);
+  plans = await handleRecall(message, challenge.plans, policyContext.facts, ports);
+  plans = bounceRejectedReset(message, plans, policyContext.facts);
   if (policyContext.facts.areMarksPresumed)
     plans = plans.map((plan) => ({
       ...plan,
       reasons: [...plan.reasons, reason('step.conversationPresumed')],
     }));
   plans = await generateMissingKeys(plans, session.zone, ports);
-  return { mail: { ...mail, plans }, notices: challenge.notices, record: decided.record };
+  return { mail: { ...message, plans }, notices: challenge.notices, record: decided.record };
 }
 
 /**

@@ -84,7 +84,7 @@ async function isRequestAccepted(
   // A reply's subject repeats the notice's, which can begin with any word.
   const change = parseRequestedChange(reference === message.facts.subject ? reference : extractText(message));
   if (change === null) return false;
-  // An assistant may reply to her own notice on the author's behalf.
+  // An assistant may reply to their own notice on the author's behalf.
   for (const sender of new Set([author, message.header.envelope.sender ?? author])) {
     const recallTarget = await verifyReference(keys, reference, sender);
     if (recallTarget)

@@ -51,9 +51,9 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
     ),
   );
   return withFacts(message, [...needed], (address, { failedLookups = [] }) => {
-    const { error: why, ...tls } = responses.get(address)!;
-    if (why === undefined) return { tls };
-    const failed = { failure: 'tls-lookup-failed', methods: [], why, isKeyKnown: true } as const;
+    const { error, ...tls } = responses.get(address)!;
+    if (error === undefined) return { tls };
+    const failed = { failure: 'tls-lookup-failed', methods: [], why: error, isKeyKnown: true } as const;
     return { tls, failedLookups: [...failedLookups, failed] };
   });
 }

@@ -33,7 +33,8 @@ export function linkFiles(
 ): SeparatedCopies | null {
   const { copy, version } = group;
   const { octets, entity } = version;
-  const target = copy.linksFiles && (filesOpenLikePdf(copy) ? pdfTarget : accountTarget)(message, group);
+  if (!copy.linksFiles) return null;
+  const target = filesOpenLikePdf(copy) ? pdfTarget(message, group) : accountTarget(message, group);
   if (!target) return null;
   // Key files stay attached, because the recipient's mail client imports them from the message.
   const keyFileNames = new Set(
@@ -69,9 +70,9 @@ function accountTarget(message: RewrittenMail, group: CopyGroup) {
 }
 
 function pdfTarget(message: RewrittenMail, group: CopyGroup) {
-  const place = getOnlineLocation(message, group);
-  if (!place) return null;
-  const { answer, link, online } = place;
+  const location = getOnlineLocation(message, group);
+  if (!location) return null;
+  const { answer, link, online } = location;
   return {
     language: answer.partnerLanguage,
     mailboxCopy: null,

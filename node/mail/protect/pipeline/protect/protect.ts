@@ -65,11 +65,7 @@ export async function protectMessage(
     pdf: withCloudSizeLimit(createPdfProtector(message, facts, ports, signers), facts.cloud),
     webmail: createWebmailProtector(message, ports),
   };
-  const {
-    outgoing,
-    returned: bounced,
-    held: quarantined,
-  } = await protectCopies(message, protectors, recipientKeys, ports);
+  const { outgoing, bounced, quarantined } = await protectCopies(message, protectors, recipientKeys, ports);
   for (const [recipient, { answer }] of message.passwords) {
     if (answer.kind === 'waits')
       quarantined.push(quarantineForPassword(message, recipient, 'PDF', answer.why));
@@ -122,8 +118,8 @@ function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<str
 
 interface Copies {
   readonly outgoing: OutgoingMail[];
-  readonly returned: BouncedRecipient[];
-  readonly held: QuarantinedRecipient[];
+  readonly bounced: BouncedRecipient[];
+  readonly quarantined: QuarantinedRecipient[];
 }
 
 /** `blocked` maps the recipients for whom nothing may be sent to the reason. */
@@ -135,10 +131,10 @@ async function protectCopies(
   blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
   const outgoing: OutgoingMail[] = [];
-  const returned: BouncedRecipient[] = [];
-  const held: QuarantinedRecipient[] = [];
+  const bounced: BouncedRecipient[] = [];
+  const quarantined: QuarantinedRecipient[] = [];
   for (const [address, reason] of blocked)
-    held.push({ recipient: findEnvelopeRecipient(message, address), reason, waitsFor: [] });
+    quarantined.push({ recipient: findEnvelopeRecipient(message, address), reason, waitsFor: [] });
   // As in planning, the first step that fails ends the rule for its recipient.
   const ended = new Set(blocked.keys());
   for (const planned of message.groups) {
@@ -187,12 +183,12 @@ async function protectCopies(
         ended.add(address);
         const recipient = findEnvelopeRecipient(message, address);
         if (responsibleSender(message) !== null)
-          returned.push({ recipient, failure: result.failure, text: '' });
-        else held.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
+          bounced.push({ recipient, failure: result.failure, text: '' });
+        else quarantined.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
       }
     }
   }
-  return { outgoing, returned, held };
+  return { outgoing, bounced, quarantined };
 }
 
 /** A copy that is bound to TLS is at most signed here. */
@@ -273,7 +269,7 @@ function quarantineForPassword(
   target: 'PDF' | 'mailbox',
   waitReason: PdfWait['why'],
 ): QuarantinedRecipient {
-  const plan = message.plans.find((item) => item.recipient === recipient);
+  const plan = message.plans.find((candidate) => candidate.recipient === recipient);
   return {
     recipient: findEnvelopeRecipient(message, recipient),
     reason: `${target} for ${recipient} waits: ${WAIT_TEXTS[waitReason]}`,

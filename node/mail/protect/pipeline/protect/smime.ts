@@ -91,10 +91,11 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
     return result;
   }
 
-  /** One per demand is enough: a message has few signatures, and they would fail for the same reason. */
-  function getStamper(demand: TimeStampRequirement | undefined): SignatureStamper | null {
-    const stamper = stampers.get(demand) ?? (demand ? createSignatureStamper(message, demand, ports) : null);
-    stampers.set(demand, stamper);
+  /** One per requirement is enough: a message has few signatures, and they would fail for the same reason. */
+  function getStamper(requirement: TimeStampRequirement | undefined): SignatureStamper | null {
+    const stamper =
+      stampers.get(requirement) ?? (requirement ? createSignatureStamper(message, requirement, ports) : null);
+    stampers.set(requirement, stamper);
     return stamper;
   }
 
@@ -107,7 +108,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
       const signer = await findSigner(protection.signAs, recipients);
       const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
       if (!scheme) return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
-      const strictProfile = recipients.find((item) => item.exactProfile)?.exactProfile;
+      const strictProfile = recipients.find((recipient) => recipient.exactProfile)?.exactProfile;
       if (strictProfile && scheme.scheme !== 'rsa-pss')
         return {
           failure: 'sender-key-missing',
@@ -189,7 +190,7 @@ interface SignatureStamper {
 
 function createSignatureStamper(
   message: PlannedMail,
-  demand: TimeStampRequirement,
+  requirement: TimeStampRequirement,
   ports: Pick<PipelinePorts, 'callMain'>,
 ): SignatureStamper {
   let missingReason: string | null = null;
@@ -198,10 +199,9 @@ function createSignatureStamper(
       const { receivedAtMs } = message.header.session;
       const response = await ports.callMain('timeStamp', { signature, receivedAtMs });
       if (response.token !== null) return response.token;
-      if (demand === 'required') {
-        throw new (response.isLate ? NoTimeStampError : TimeStampPendingError)(
-          `no time stamp yet: ${response.reason}`,
-        );
+      if (requirement === 'required') {
+        const detail = `no time stamp yet: ${response.reason}`;
+        throw response.isLate ? new NoTimeStampError(detail) : new TimeStampPendingError(detail);
       }
       missingReason = response.reason;
       return null;

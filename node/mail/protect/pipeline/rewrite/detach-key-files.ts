@@ -50,7 +50,9 @@ function containsOnlyKeys(file: Uint8Array): boolean {
 /** Whether the file contains only the sender's certificates and CA certificates, all of them stored. */
 async function areCertificatesStored(file: Uint8Array, from: string, callMain: CallMain): Promise<boolean> {
   const { certificates, hasOtherContent } = parseCertificateFile(file);
-  const belongToSender = certificates.every((item) => isCa(item) || bindsAddress(item, from));
+  const belongToSender = certificates.every(
+    (certificate) => isCa(certificate) || bindsAddress(certificate, from),
+  );
   if (hasOtherContent || certificates.length === 0 || !belongToSender) return false;
   return callMain('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
 }
@@ -59,7 +61,7 @@ async function areOpenPgpKeysStored(file: Uint8Array, from: string, callMain: Ca
   const atMs = Date.now();
   const { keys, refused } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
   const belongToSender = keys.every(({ addresses }) =>
-    addresses.some((item) => addressKey(item) === addressKey(from)),
+    addresses.some((address) => addressKey(address) === addressKey(from)),
   );
   if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
   if (!(await callMain('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;

@@ -21,7 +21,7 @@ import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { delegateHeaderEdits } from '#domain/mail/status/delegate-mark.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
-import { hasOurStatus, statusEdits } from '#domain/mail/status/status.ts';
+import { hasGatewayStatus, statusEdits } from '#domain/mail/status/status.ts';
 import { removeGatewayTags } from '#domain/mail/status/subject-tags.ts';
 import { buildStrippedMessage } from '#domain/mail/stripped-message.ts';
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
@@ -84,6 +84,7 @@ export async function rewriteMessage(
   const numberOutcome = ports.resumed ? null : await storeSubjectNumber(message, facts, ports.callMain);
   const passwords = await requestPdfPasswords(message, facts, subjectCommands(policy, facts), ports);
   const mailboxes = await requestMailboxes(message, facts, ports);
+  // `book` is the compiled rule set, and its own `book` is the source.
   const rewritePolicy: RewritePolicy = {
     commands: (recipient) => subjectCommands(getPolicy(recipient), facts),
     autocrypt: policy.book.book.autocrypt ?? true,
@@ -336,7 +337,7 @@ async function hasUpstreamStatus(
   { settings, keys }: RewritePorts,
 ): Promise<boolean> {
   if (!settings?.afterGateway.includes(header.session.listener)) return false;
-  return hasOurStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
+  return hasGatewayStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
 }
 
 /** Only if From is the author, because the field applies to that address alone. */

@@ -10,25 +10,25 @@ import { type FactsResponse, keysByAddress } from '../contracts/requests.ts';
 
 /** Returns the text to add for each recipient. A recipient who gets no copy now gets no link either. */
 export async function requestUploadLinks(
-  mail: PlannedMail,
+  message: PlannedMail,
   facts: FactsResponse,
   getCommands: (recipient: string) => ReadonlySet<string>,
   { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<ReadonlyMap<string, BodyNotice>> {
-  const { author: sender, subject, isSealed, isEncrypted, isSigned, isCalendar } = mail.facts;
-  if (sender === null || !mail.wordsGiven.some((word) => word === facts.uploadCommand)) return new Map();
+  const { author: sender, subject, isSealed, isEncrypted, isSigned, isCalendar } = message.facts;
+  if (sender === null || !message.wordsGiven.some((word) => word === facts.uploadCommand)) return new Map();
   const recipientKeys = keysByAddress(facts);
-  const recipients = mail.plans
+  const recipients = message.plans
     .filter(({ recipient, copies }) => copies.some(({ deliverTo }) => deliverTo === recipient))
     .map(({ recipient }) => recipient)
     .filter((recipient) => recipientKeys.get(recipient)?.isInternal === false);
   const [first] = recipients;
   if (first === undefined) return new Map();
-  const { octets, entity } = mail;
+  const { octets, entity } = message;
   const isUnmodifiable = isSealed || isEncrypted || isSigned || isCalendar;
   const areAdded = !isUnmodifiable && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
   const notices = await callMain('uploadLinks', {
-    spoolId: mail.header.spoolId,
+    spoolId: message.header.spoolId,
     sender,
     recipients,
     areAdded,

@@ -32,10 +32,10 @@ import {
 } from '#node/formats/documents/file-type.ts';
 import { createBudgetedReader, type ReadDocument } from '#node/formats/inspection/document-budget.ts';
 import {
+  EMBEDDED_FILE_MARKER,
   extractCalendarContent,
   extractEncodedFiles,
   isCalendarOrCard,
-  MAY_EMBED,
   type SeparatedText,
   unfoldLines,
 } from '#node/formats/inspection/embedded-files.ts';
@@ -82,12 +82,12 @@ interface UnpackPorts {
 }
 
 /** Rejects with the code `unavailable` if a file has to be opened and no process can read it. */
-export async function collectScanItems(mail: MailContent, ports: UnpackPorts): Promise<ScanItems> {
-  const unpacker = new Unpacker(mail, ports);
+export async function collectScanItems(message: MailContent, ports: UnpackPorts): Promise<ScanItems> {
+  const unpacker = new Unpacker(message, ports);
   await unpacker.run();
-  const isPlain = !unpacker.hasInnerFiles && [...walkEntities(mail.entity)].every(isPlainBody);
+  const isPlain = !unpacker.hasInnerFiles && [...walkEntities(message.entity)].every(isPlainBody);
   const files = isPlain ? [] : unpacker.files.messages();
-  return { messages: [withRecognisableHeader(mail.octets), ...files], unscannable: unpacker.unscannable };
+  return { messages: [withRecognisableHeader(message.octets), ...files], unscannable: unpacker.unscannable };
 }
 
 /** Every type of scanner gets the message, but it may be any one of that type. */
@@ -118,15 +118,15 @@ class Unpacker {
   #partsLeft = PARTS_MAX;
   #bytesLeft: number;
 
-  constructor(mail: MailContent, { scratchFolder, scanners, documents, signal }: UnpackPorts) {
+  constructor(message: MailContent, { scratchFolder, scanners, documents, signal }: UnpackPorts) {
     this.files = new FileBatches(scratchFolder);
     this.#scratchFolder = scratchFolder;
     this.#partBytesMax = Math.max(0, ...scanners.map(scannerSizeLimit));
     this.#memberBytesMax = maxScannedMemberBytes(scanners);
     this.#readDocument = createBudgetedReader(documents, createScanCheckLimits());
     this.#signal = signal;
-    this.#messages = [mail];
-    this.#bytesLeft = READ_PASSES_MAX * mail.octets.sizeBytes + DECOMPRESSED_BYTES_MAX;
+    this.#messages = [message];
+    this.#bytesLeft = READ_PASSES_MAX * message.octets.sizeBytes + DECOMPRESSED_BYTES_MAX;
   }
 
   get hasInnerFiles(): boolean {
@@ -193,7 +193,7 @@ class Unpacker {
     else if (type === 'text/html' || declaredType === 'text/html') {
       if (findLine(decodedBody(octets, entity), FILE_IN_HTML))
         await this.#checkDocument(Buffer.concat([HTML_START, readBody()]));
-    } else if (type.startsWith('text/') && findLine(decodedBody(octets, entity), MAY_EMBED))
+    } else if (type.startsWith('text/') && findLine(decodedBody(octets, entity), EMBEDDED_FILE_MARKER))
       this.#addEmbedded(extractEncodedFiles(latin1Text(readBody())));
   }
 

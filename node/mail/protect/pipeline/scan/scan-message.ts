@@ -73,7 +73,7 @@ async function scanWithFallback(
   ports: Omit<ScanPorts, 'scanners'>,
 ): Promise<{ name: string; response: ScanResponse }> {
   let failed: { name: string; response: ScanResponse } | null = null;
-  for (const scanner of fallbacks.filter((item) => message.sizeBytes <= scannerSizeLimit(item))) {
+  for (const scanner of fallbacks.filter((candidate) => message.sizeBytes <= scannerSizeLimit(candidate))) {
     const name = scannerName(scanner);
     const response = await scanWith(name, message, envelope, ports);
     if (response.kind !== 'failed') return { name, response };

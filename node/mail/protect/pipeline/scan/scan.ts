@@ -20,7 +20,10 @@ type ScanStagePorts = Pick<PipelinePorts, 'settings' | 'callMain'>;
 let client: ScanClient | null = null;
 const runningScans = new Set<Promise<unknown>>();
 
-/** Decides, and if a plan needs a scan, decides again with its result. Throws if the message has to wait in the spool. */
+/**
+ * Evaluates the rules, and again with the scan result if a plan needs one.
+ * Throws if the message has to wait in the spool.
+ */
 export async function decideWithScan<Decided extends { readonly plans: readonly RecipientPlan[] }>(
   mail: DecryptedMail,
   decide: (mail: DecryptedMail) => Decided,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVABLE_ACTIONS, MANDATORY_APPROVAL_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { createRolesService } from '#node/admin/features/access/roles/roles-service.ts';
@@ -22,7 +22,7 @@ describe('permissions', () => {
   it('have a procedure for each action that can require approval', () => {
     assert.deepEqual(
       [...new Set(ADMIN_PROCEDURES.flatMap((procedure) => approvedAction(procedure) ?? []))].sort(),
-      [...APPROVABLE_ACTIONS, ...ALWAYS_APPROVED_ACTIONS].sort(),
+      [...APPROVABLE_ACTIONS, ...MANDATORY_APPROVAL_ACTIONS].sort(),
     );
   });
 

@@ -16,7 +16,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
 import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
-import { quarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import { createQuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import {
   buildHoldId,
@@ -55,7 +55,7 @@ async function twoGateways(t: TestContext) {
     {} as never,
     log,
   );
-  const quarantine = quarantineClient(layout);
+  const quarantine = createQuarantineClient(layout);
   t.after(async () => {
     quarantine.close();
     await server.close();

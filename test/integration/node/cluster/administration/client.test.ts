@@ -1,7 +1,7 @@
 /** The cluster status of a standalone gateway. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type ClusterClient, clusterClient } from '#node/cluster/administration/client.ts';
+import { type ClusterClient, createClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
@@ -12,7 +12,7 @@ const WAIT_MS = 20_000;
 
 before(async () => {
   ledger = await runningLedger();
-  cluster = clusterClient(ledger.layout.ledgerSocket);
+  cluster = createClusterClient(ledger.layout.ledgerSocket);
 });
 after(async () => {
   cluster.close();

@@ -16,7 +16,7 @@ import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/pa
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { createPdfPasswordHandler, type PdfPasswordPorts } from '#node/mail/protect/pdf/pdf-passwords.ts';
-import { createPdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
+import { createPdfReminderSender } from '#node/mail/protect/pdf/pdf-reminders.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { PdfPasswordRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
@@ -176,8 +176,8 @@ describe('an open invitation', () => {
     assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
     const second = await createPdfPasswordHandler(ports)(question(bob));
     assert.ok(second.kind === 'waits' && second.invitationLink === null, 'one invitation for all');
-    const other = createPdfMailings({ ...ports, node: 'gateway-2' });
-    const mailings = createPdfMailings(ports);
+    const other = createPdfReminderSender({ ...ports, node: 'gateway-2' });
+    const mailings = createPdfReminderSender(ports);
     mkdirSync(gateway.layout.queueReady, { recursive: true });
     for (const day of [1, 3.1, 4, 10.1, 11]) {
       nowMs = AT + day * DAY;
@@ -193,7 +193,7 @@ describe('an open invitation', () => {
   });
   it('expires on time', async () => {
     nowMs = AT + 14.1 * DAY;
-    await createPdfMailings(ports)();
+    await createPdfReminderSender(ports)();
     assert.equal(models.pdf.invitation(alice, bob).status, 'expired');
     await setPolicy({});
   });

@@ -19,7 +19,7 @@ import { webmailServerDecider, webmailServerStream } from '#domain/partners/webm
 import { type MailDomainCommand, mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { type ChangePorts, publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
-import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { closeAccount, listAccounts } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -47,7 +47,7 @@ let cutOff = false;
 let fed = 0n;
 let messengerAnswers = true;
 const orders: string[] = [];
-let ports: ChangePorts & Parameters<typeof mailboxHandler>[0];
+let ports: ChangePorts & Parameters<typeof createMailboxHandler>[0];
 
 async function feed(): Promise<void> {
   for (const event of (await gateway.events()).slice(Number(fed))) {
@@ -131,7 +131,7 @@ after(async () => {
 let mails = 0;
 const ask = (recipient: string, reset = false, sender = alice) => {
   mails += 1;
-  return mailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender, recipient, reset });
+  return createMailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender, recipient, reset });
 };
 
 /** What was queued for a mailbox since the last call, each with its follow-up message. */
@@ -185,7 +185,7 @@ describe('an external user who is to choose a password', () => {
 
   it('gets one with the very message that invited her, and only once', async () => {
     const request = { spoolId: 'gateway-1.1.INVITING', sender: alice, recipient: 'ida@client.example' };
-    const retry = () => mailboxHandler(ports)({ ...request, reset: false });
+    const retry = () => createMailboxHandler(ports)({ ...request, reset: false });
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     assert.equal((await retry()).kind, 'waits');
     await setPolicy({});
@@ -198,9 +198,9 @@ describe('an external user who is to choose a password', () => {
   it('gets one, through the sender, even if the waiting message needs only a code', async () => {
     const request = { sender: alice, recipient: 'una@client.example', reset: false };
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
-    await mailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.INVITES' });
+    await createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.INVITES' });
     const byCode = () =>
-      mailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.CODE', signIn: ['email'] });
+      createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.CODE', signIn: ['email'] });
     assert.equal((await byCode()).kind, 'waits');
     await setPolicy({});
     const answer = await byCode();

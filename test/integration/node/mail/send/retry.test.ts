@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
-import { afterDeferral } from '#node/mail/send/attempts/retry-schedule.ts';
+import { planAfterDeferral } from '#node/mail/send/attempts/retry-schedule.ts';
 import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
 import { type QueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -185,13 +185,13 @@ describe('the schedule', () => {
   const mail = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayNotified: false };
 
   it('never waits beyond the end of the lifetime', () => {
-    assert.equal(afterDeferral({ ...mail, attempts: 2 }, 450, 0, settings).nextAtMs, 500);
+    assert.equal(planAfterDeferral({ ...mail, attempts: 2 }, 450, 0, settings).nextAtMs, 500);
   });
   it('leaves a suspended destination alone', () => {
-    assert.equal(afterDeferral(mail, 0, 200, settings).nextAtMs, 200);
+    assert.equal(planAfterDeferral(mail, 0, 200, settings).nextAtMs, 200);
   });
   it('gives up at the end, without a delay notice', () => {
-    assert.deepEqual(afterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {
+    assert.deepEqual(planAfterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {
       giveUp: true,
       notifyDelay: false,
       nextAtMs: 2000,

@@ -13,9 +13,9 @@ import {
 } from '#domain/partners/webmail/webmail-account.ts';
 import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import {
-  accountHistory,
   closeAccount,
   listAccounts,
+  loadAccountHistory,
   reopenAccount,
   resetAccount,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
@@ -99,7 +99,7 @@ describe('a webmail account', () => {
     const again = await reopenAccount(ports(), address, FORM, by());
     assert.ok(again.kind === 'done' && (await opens(address, again.password)));
     assert.equal((await now(address)).publicKey, publicKey);
-    const history = await accountHistory(ports(), address);
+    const history = await loadAccountHistory(ports(), address);
     assert.deepEqual(
       history.map(({ kind }) => kind),
       ['WebmailAccountOpened', 'WebmailAccountClosed', 'WebmailAccountReopened', 'WebmailPasswordReset'],
@@ -128,6 +128,6 @@ describe('a webmail account', () => {
     assert.deepEqual(await resetAccount(ports(), 'nobody@client.example', FORM, by()), refused);
     assert.deepEqual(await reopenAccount(ports(), 'nobody@client.example', FORM, by()), refused);
     assert.deepEqual(await closeAccount(ports(), 'nobody@client.example', by()), refused);
-    assert.deepEqual(await accountHistory(ports(), 'nobody@client.example'), []);
+    assert.deepEqual(await loadAccountHistory(ports(), 'nobody@client.example'), []);
   });
 });

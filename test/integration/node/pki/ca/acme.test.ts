@@ -10,7 +10,7 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { challengeHandler } from '#node/mail/protect/requests/acme-challenges.ts';
+import { createChallengeHandler } from '#node/mail/protect/requests/acme-challenges.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
 import {
   type EnrolmentResult,
@@ -111,7 +111,7 @@ function ask(address: string, by = issuer): Promise<EnrolmentResult> {
 async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
   const { from, to, subject } = sent.at(-1)!;
   const { ledger } = gateway.ports;
-  const answers = challengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
+  const answers = createChallengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
   const mail = { address: to, from };
   await waitForModels();
   assert.ok(await answers.isExpected(mail));
@@ -197,7 +197,13 @@ describe('an ACME CA', () => {
     await ask(iris);
     await waitForModels();
     const { ledger } = gateway.ports;
-    const answers = challengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
+    const answers = createChallengeHandler({
+      models,
+      waitForModels,
+      ledger,
+      node: 'two',
+      nowMs: () => nowMs,
+    });
     const before = (await gateway.events()).length;
     const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
     for (const [at, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())

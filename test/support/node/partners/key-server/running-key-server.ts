@@ -1,7 +1,7 @@
 /** The key server on a free loopback port, serving the given keys. */
 import { pino } from 'pino';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
-import { rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
+import { createRateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 import { startServer } from '#node/partners/key-server/server.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -18,7 +18,7 @@ export async function runningKeyServer(
   { port = 0, certificate = null }: { port?: number; certificate?: ServerCertificate | null } = {},
 ): Promise<RunningKeyServer> {
   const { publish: settings } = settingsSchema.parse({ publish: { port } });
-  const lookUp = rateLimitedLookup(() => {});
+  const lookUp = createRateLimitedLookup(() => {});
   const { url, stop } = await startServer(
     {
       settings: settings!,

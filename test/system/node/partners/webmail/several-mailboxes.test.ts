@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { signInOrder } from '#node/partners/webmail/find-mailbox.ts';
+import { orderMailboxesForSignIn } from '#node/partners/webmail/find-mailbox.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { createAccessChanger } from '#node/partners/webmail/recall.ts';
 import { visitorAt } from '#test/support/gateway/webmail-stage.ts';
@@ -34,7 +34,7 @@ describe('an address with two mailboxes', () => {
   }
 
   it('opens the one that the password fits, and asks again for a link into the other', async () => {
-    assert.deepEqual(await signInOrder(stage.store, '0'.repeat(32), ''), [null]);
+    assert.deepEqual(await orderMailboxesForSignIn(stage.store, '0'.repeat(32), ''), [null]);
     const second = await stage.openAccount(ADDRESS, SUFFIX, OTHER_PASSWORD);
     await stage.put(mail('Left side'));
     const linked = await stage.put(mail('Right side'), { into: second });
@@ -48,9 +48,9 @@ describe('an address with two mailboxes', () => {
   });
 
   it('makes a wrong password cost every address the same number of checks', async () => {
-    assert.deepEqual(await signInOrder(stage.store, '0'.repeat(32), ''), [null, null]);
+    assert.deepEqual(await orderMailboxesForSignIn(stage.store, '0'.repeat(32), ''), [null, null]);
     const { mailbox } = await stage.openAccount('single@client.example');
-    assert.deepEqual(await signInOrder(stage.store, mailbox, ''), [mailbox, null]);
+    assert.deepEqual(await orderMailboxesForSignIn(stage.store, mailbox, ''), [mailbox, null]);
   });
 
   it('follows a link if one password fits both, and recalls from either', async () => {

@@ -9,7 +9,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { applyEdits } from '#domain/mail/headers/rewrite.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
-import { hasOurStatus, statusEdits } from '#domain/mail/status/status.ts';
+import { hasGatewayStatus, statusEdits } from '#domain/mail/status/status.ts';
 import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
 import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/structure/verdict.ts';
 import de from '#locales/de/status.json' with { type: 'json' };
@@ -83,7 +83,7 @@ describe("the gateway's status", () => {
   it('is recognised after a scanner refolds its fields, but not on another message', async () => {
     const mail = await stamped(bytes, verified, false, 'de');
     const isOurs = (text: string): Promise<boolean> =>
-      hasOurStatus(parsed(Buffer.from(text, 'latin1')).header, async (d) => macOf(d));
+      hasGatewayStatus(parsed(Buffer.from(text, 'latin1')).header, async (d) => macOf(d));
     const text = mail.toString('latin1');
     assert.equal(await isOurs(text), true);
     assert.equal(await isOurs(text.replace('; status=', ';\r\n\t status=')), true);

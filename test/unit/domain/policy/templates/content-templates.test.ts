@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
-import { resolveContentQuery } from '#domain/policy/conditions/written-content-query.ts';
+import { resolveContentQuery } from '#domain/policy/conditions/raw-content-query.ts';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {

@@ -3,10 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { compileNamedLists } from '#domain/policy/conditions/named-lists.ts';
-import {
-  contentQueryProblems,
-  resolveContentQuery,
-} from '#domain/policy/conditions/written-content-query.ts';
+import { contentQueryProblems, resolveContentQuery } from '#domain/policy/conditions/raw-content-query.ts';
 import {
   COUNT_MAX,
   type ContentCounts,

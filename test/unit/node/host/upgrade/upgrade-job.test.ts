@@ -13,7 +13,7 @@ import {
   upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/host/upgrade/installer.ts';
-import { type JobPorts, UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
+import { UpgradeJob, type UpgradeJobPorts } from '#node/host/upgrade/upgrade-job.ts';
 import { DONE } from '#node/host/upgrade/upgrade-steps.ts';
 
 const POLL_MS = 2000;
@@ -70,7 +70,7 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
     assert.ok(decision.kind === 'accepted');
     upgrade = decision.events.reduce(upgradeDecider.evolve, upgrade);
   }
-  const createPorts = (gateway: FakeGateway): JobPorts => ({
+  const createPorts = (gateway: FakeGateway): UpgradeJobPorts => ({
     node: gateway.name,
     name: gateway.name,
     version: gateway.facts.version,

@@ -4,7 +4,7 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { idKey } from '#domain/users/aliases.ts';
 import { packEntries } from '#domain/users/list-entry.ts';
 import { userListDecider } from '#domain/users/user-list.ts';
-import { entitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
+import { findEntitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
 import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Deliveries } from '#node/storage/trace/deliveries.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
@@ -87,7 +87,7 @@ async function keysOf(
   isComplete = true,
 ): Promise<string> {
   const findDeliveries = async (): Promise<Deliveries> => ({ deliveries, isComplete });
-  const { decryptOpenPgp, isUnconfirmed } = await entitledKeys(
+  const { decryptOpenPgp, isUnconfirmed } = await findEntitledKeys(
     { models, findDeliveries },
     { address, ciphertext: '' },
   );

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { spoolKeyCache } from '#node/mail/protect/pipeline/spool-key-cache.ts';
+import { createSpoolKeyCache } from '#node/mail/protect/pipeline/spool-key-cache.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
@@ -20,7 +20,7 @@ const privateKey = boxPrivateKey(pair.privateKey);
 
 function asked(keptMs?: number) {
   let questions = 0;
-  const open = spoolKeyCache(
+  const open = createSpoolKeyCache(
     {
       async sealedKeySecret({ box }) {
         questions += 1;
@@ -54,7 +54,7 @@ describe('the keys of spooled messages', () => {
   });
 
   it('are not affected by a damaged message that was sealed with them', async () => {
-    const open = spoolKeyCache({
+    const open = createSpoolKeyCache({
       async sealedKeySecret({ box }) {
         try {
           openWithPrivateKey(privateKey, box);

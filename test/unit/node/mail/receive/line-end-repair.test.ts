@@ -5,8 +5,8 @@ import * as fc from 'fast-check';
 import { BodyReader } from '#node/mail/receive/body-reader.ts';
 import { LineEndRepair, type RepairScope } from '#node/mail/receive/line-end-repair.ts';
 import {
-  chunkConsumer,
-  dataConsumer,
+  createChunkConsumer,
+  createDataConsumer,
   endChunks,
   type MessageSink,
 } from '#node/mail/receive/message-readers.ts';
@@ -32,7 +32,9 @@ function repaired(
   const lines = { reader: new BodyReader(by === 'DATA'), repair: new LineEndRepair(scope) };
   const ended = async (): Promise<void> => {};
   const taker =
-    by === 'DATA' ? dataConsumer(sink, lines, ended) : chunkConsumer(sink, lines, text.length, ended);
+    by === 'DATA'
+      ? createDataConsumer(sink, lines, ended)
+      : createChunkConsumer(sink, lines, text.length, ended);
   for (let at = 0; at < text.length; at += size) void taker.consume(Buffer.from(text.slice(at, at + size)));
   if (by === 'BDAT') endChunks(sink, lines);
   return isRejected ? null : Buffer.concat(pieces).toString();

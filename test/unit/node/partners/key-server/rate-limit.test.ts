@@ -1,7 +1,7 @@
 /** Rate limits of the key server, and that a response without a key reveals nothing. Uses a fake clock. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Lookup, rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
+import { createRateLimitedLookup, type Lookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 
 const found = async (): Promise<string> => 'key';
 const none = async (): Promise<null> => null;
@@ -13,7 +13,7 @@ function asked(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
   const wait = async (ms: number): Promise<void> => {
     waited.push(ms);
   };
-  return { lookUp: rateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
+  return { lookUp: createRateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
 }
 
 async function kinds(

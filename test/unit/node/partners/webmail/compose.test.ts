@@ -14,7 +14,7 @@ import { pino } from 'pino';
 import { UNSET_SENDING_LIMITS } from '#domain/partners/contact/sending-limits.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import {
-  initialForm,
+  createInitialForm,
   readDraft,
   readForm,
   serialiseDraft,
@@ -26,7 +26,7 @@ import {
   unreachableRecipients,
 } from '#node/partners/webmail/compose/contacts.ts';
 import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
-import { quotedText } from '#node/partners/webmail/compose/original-message.ts';
+import { formatQuote } from '#node/partners/webmail/compose/original-message.ts';
 import { checkOwnKey } from '#node/partners/webmail/compose/own-key.ts';
 import { createSubmissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
@@ -63,17 +63,22 @@ describe('the recipients available to an external user', () => {
 
   it("are, for reply all, the organisation's other recipients", () => {
     assert.deepEqual(otherRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
-    const form = initialForm('all', 'm.1', header, own);
+    const form = createInitialForm('all', 'm.1', header, own);
     assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
-    assert.deepEqual([initialForm('answer', 'm.1', header, own).cc, form.subject], [[], 'Re: The contract']);
-    assert.deepEqual(initialForm('forward', 'm.1', header, own).to, []);
+    assert.deepEqual(
+      [createInitialForm('answer', 'm.1', header, own).cc, form.subject],
+      [[], 'Re: The contract'],
+    );
+    assert.deepEqual(createInitialForm('forward', 'm.1', header, own).to, []);
   });
 
   it('are those in Reply-To, if they belong to the organisation', () => {
     const office = ['Bob@example.org', 'eve@elsewhere.example'];
-    const all = initialForm('all', 'm.1', header, own, office);
+    const all = createInitialForm('all', 'm.1', header, own, office);
     assert.deepEqual([all.to, all.cc], [['Bob@example.org'], ['Dora@law.example']]);
-    assert.deepEqual(initialForm('answer', 'm.1', header, own, office.slice(1)).to, ['alice@example.org']);
+    assert.deepEqual(createInitialForm('answer', 'm.1', header, own, office.slice(1)).to, [
+      'alice@example.org',
+    ]);
   });
 
   it('exclude people outside the organisation, who are named instead', () => {
@@ -126,11 +131,11 @@ describe('the author of a reply', () => {
 describe('quoted text', () => {
   const original = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
   it('appears below a reply, as mail clients format it', () => {
-    assert.equal(quotedText('en', false, original), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
+    assert.equal(formatQuote('en', false, original), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
   });
   it('is included in full in a forwarded message', () => {
     assert.match(
-      quotedText('de', true, original),
+      formatQuote('de', true, original),
       /Weitergeleitete Nachricht[\s\S]*Von: Alice\nAn: Mia[\s\S]*One\n\n> old\n$/,
     );
   });

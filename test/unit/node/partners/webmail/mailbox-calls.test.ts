@@ -1,7 +1,7 @@
 /** Calls from a session process to the webmail server, and what the gateways learn of them, including after a failure. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { mailboxCalls } from '#node/partners/webmail/mailbox-calls.ts';
+import { createMailboxCalls } from '#node/partners/webmail/mailbox-calls.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import {
   chosenLock,
@@ -22,7 +22,7 @@ it('a message is marked as read only once its sender is sure to be notified', as
     notes.push(note);
   };
   const session = { id: 'one', mailbox: MAILBOX, network: '', methods: ['password'] };
-  const calls = mailboxCalls(
+  const calls = createMailboxCalls(
     { store, writeNote, receiver: () => ({}) } as never,
     session as never,
     new Map(),
@@ -58,7 +58,7 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
     failedSignIns: { succeeded: () => {} },
     writeNote: (note: Note) => void notes.push(note),
   };
-  const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);
+  const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
   try {
     await store.putMailbox(mailboxRecord());
     await calls.opened({ about: '', methods: ['password'] });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { parseTextLines } from '#domain/kernel/text/text-lines.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
-import { messageFilter } from '#node/partners/webmail/mailbox/search.ts';
+import { createMessageFilter } from '#node/partners/webmail/mailbox/search.ts';
 import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { textHtml } from '#node/partners/webmail/pages/message-body.ts';
 
@@ -23,13 +23,13 @@ const header: MessageHeader = {
 };
 
 describe('a search', () => {
-  const finds = (words: string): boolean | undefined => messageFilter(words)?.(header);
+  const finds = (words: string): boolean | undefined => createMessageFilter(words)?.(header);
   it('finds words in any order, ignoring case and accents', () => {
     for (const words of ['muller', 'MÜLLER vertrag', 'hafenstrasse jorg', 'grundriss.pdf', 'mia@client'])
       assert.equal(finds(words), true, words);
   });
   it('requires all words', () => assert.equal(finds('müller rechnung'), false));
-  it('is empty without words', () => assert.equal(messageFilter('  '), null));
+  it('is empty without words', () => assert.equal(createMessageFilter('  '), null));
 });
 
 describe('an attachment', () => {

@@ -130,8 +130,8 @@ const batchSchema = z.object({
   ),
 });
 
-function createPager<T>(api: CloudApi, item: z.ZodType<T>, isSample: boolean) {
-  const schema = z.object({ value: z.array(item), '@odata.nextLink': text });
+function createPager<T>(api: CloudApi, itemSchema: z.ZodType<T>, isSample: boolean) {
+  const schema = z.object({ value: z.array(itemSchema), '@odata.nextLink': text });
   const toPage = ({ body }: ApiResponse): Page<T> => {
     const page = parseApiResponse(schema, body);
     return { items: page.value, next: isSample ? undefined : (page['@odata.nextLink'] ?? undefined) };
@@ -143,7 +143,9 @@ function createPager<T>(api: CloudApi, item: z.ZodType<T>, isSample: boolean) {
 /** `SMTP:` marks the primary address. The sign-in name is never used, since it may merely look like an address. */
 function collectAddresses({ mail, proxyAddresses }: z.infer<typeof groupSchema>): string[] {
   const withPrefix = (prefix: string): string[] =>
-    (proxyAddresses ?? []).flatMap((item) => (item.startsWith(prefix) ? [item.slice(prefix.length)] : []));
+    (proxyAddresses ?? []).flatMap((address) =>
+      address.startsWith(prefix) ? [address.slice(prefix.length)] : [],
+    );
   return [...new Set([...withPrefix('SMTP:'), ...(mail ? [mail] : []), ...withPrefix('smtp:')])];
 }
 
@@ -210,8 +212,8 @@ async function readUsers(
   return users.flatMap((user): CloudUser[] => {
     const addresses = collectAddresses(user);
     if (addresses.length === 0) return [];
-    const state =
-      user.userType === 'Guest' ? 'external' : user.accountEnabled === false ? 'disabled' : 'active';
+    const accountState = user.accountEnabled === false ? 'disabled' : 'active';
+    const state = user.userType === 'Guest' ? 'external' : accountState;
     const byLowerCase = new Map(Object.entries(user).map(([name, value]) => [name.toLowerCase(), value]));
     const values = attributes.map(([name, property]) => [name, byLowerCase.get(property.toLowerCase())]);
     const allAttributes = {
@@ -262,8 +264,8 @@ async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuer
   const listed = await createPager(api, groupSchema, isSample)(first);
   const hidden = new Map(
     listed
-      .filter((item) => item.visibility?.toLowerCase() === 'hiddenmembership')
-      .map((item) => [item.id, item]),
+      .filter((group) => group.visibility?.toLowerCase() === 'hiddenmembership')
+      .map((group) => [group.id, group]),
   );
   const hiddenGroups: string[] = [];
   const readAllMembers = createPager(api, memberSchema, isSample);

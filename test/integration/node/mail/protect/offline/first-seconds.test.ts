@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
 import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { retryUntilOffline } from '#node/mail/protect/requests/await-offline.ts';
-import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { boxPrivateKey, newBoxKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { SENDER } from './both-sides.ts';
@@ -39,7 +39,7 @@ after(() => pair?.stop());
 
 it('gets a first PDF password and a first account without being put aside', async () => {
   const pdf = createPdfPasswordHandler(ports());
-  const mailbox = mailboxHandler(ports());
+  const mailbox = createMailboxHandler(ports());
   await pair.cut({ isFresh: true });
   assert.equal((await pdf(firstMessage())).kind, 'waits');
   const responses = await Promise.all([

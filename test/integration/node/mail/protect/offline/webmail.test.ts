@@ -15,8 +15,8 @@ import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
 import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
-import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
-import { recallHandler } from '#node/mail/protect/webmail/sender-requests.ts';
+import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { createRecallHandler } from '#node/mail/protect/webmail/sender-requests.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import {
@@ -101,7 +101,7 @@ async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): 
 async function send(side: Side, recipient: string, reset = false) {
   await caughtUp(side);
   pair.real.advance(1);
-  return mailboxHandler(portsOf(side))({
+  return createMailboxHandler(portsOf(side))({
     spoolId: `${side}.1.M${++serial}`,
     sender: SENDER,
     recipient,
@@ -231,7 +231,7 @@ describe('a webmail account that was opened offline', () => {
   it('is opened once for messages that arrive together', async () => {
     const recipient = await begin(false);
     await pair.cut();
-    const handle = mailboxHandler(portsOf('standby'));
+    const handle = createMailboxHandler(portsOf('standby'));
     await Promise.all(
       ['A', 'B'].map((id) => handle({ spoolId: `standby.1.${id}`, sender: SENDER, recipient, reset: false })),
     );
@@ -420,7 +420,7 @@ describe('an existing webmail account without a majority', () => {
       change: { action: 'recall' },
       message,
     } as const;
-    assert.equal(await recallHandler(portsOf('standby'))(request), 'message');
+    assert.equal(await createRecallHandler(portsOf('standby'))(request), 'message');
     assert.deepEqual(
       (await publish('standby')).map(({ recall }) => recall),
       [{ name: item, server: 'dmz' }],
@@ -446,7 +446,11 @@ describe('an existing webmail account without a majority', () => {
       void subjects.push(
         /^Subject: (.*)/m.exec(Buffer.concat(pieces('<a@b.example>')).toString())?.[1] ?? '',
       );
-    const handle = recallHandler({ ...(portsOf('voter') as object), sentMessages: { byId }, write } as never);
+    const handle = createRecallHandler({
+      ...(portsOf('voter') as object),
+      sentMessages: { byId },
+      write,
+    } as never);
     const request = {
       spoolId: 'voter.1.R',
       sender: SENDER,

@@ -16,7 +16,7 @@ import {
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { peekMessageSize, readMessage } from '#node/partners/key-server/ldap/message.ts';
-import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
+import { createDirectorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { START_TLS } from '#node/partners/key-server/ldap/server-entries.ts';
 import type { PublicKeysPort, PublishedUser } from '#node/partners/key-server/lookup/port.ts';
 import { fuzz, fuzzSeed } from '#test/support/fault/mutation.ts';
@@ -143,7 +143,7 @@ describe('the LDAP protocol', () => {
 
   const seed = fuzzSeed(4511);
   it(`survives mutated input, seed ${seed}`, async () => {
-    const all = directorySearch({ keys, lookUp: async () => ({ kind: 'nothing' as const }) }, true);
+    const all = createDirectorySearch({ keys, lookUp: async () => ({ kind: 'nothing' as const }) }, true);
     const like = context(4, text('mail'), sequence(tlv(0x80, Buffer.from('a')), tlv(0x81, Buffer.from('b'))));
     const rule = context(9, tlv(0x82, Buffer.from('mail')), tlv(0x83, Buffer.from('a@b.example')));
     const both = context(0, equal('a@b.example'), context(1, like, rule, tlv(0x87, Buffer.from('cn'))));

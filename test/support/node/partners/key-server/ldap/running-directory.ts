@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { pino } from 'pino';
-import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
+import { createDirectorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { startLdap } from '#node/partners/key-server/ldap/start-ldap.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
-import { rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
+import { createRateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 
 export interface RunningDirectory {
   readonly port: number;
@@ -26,7 +26,7 @@ export async function runningDirectory(keys: PublicKeysPort): Promise<RunningDir
   const files = ['-keyout', key, '-out', cert, '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
   execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
   const context = createSecureContext({ cert: readFileSync(cert), key: readFileSync(key) });
-  const search = directorySearch({ keys, lookUp: rateLimitedLookup(() => {}) }, true);
+  const search = createDirectorySearch({ keys, lookUp: createRateLimitedLookup(() => {}) }, true);
   const ports = { address: '127.0.0.1', port: 0, tlsPort: 0 };
   const log = pino({ level: 'error' });
   const { port, tlsPort, stop } = await startLdap(ports, { search, secureContext: () => context }, log);

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { availableMethods } from '#node/mail/protect/quarantine/release-watcher.ts';
+import { createMethodFinder } from '#node/mail/protect/quarantine/release-watcher.ts';
 
 const methods = (reason: string, sms?: string) =>
-  availableMethods({ webmail: { hasServers: () => true } } as never, async () => ({
+  createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
     recipients: [{ webmail: { unavailableReason: '' }, sms }],
   }))('bob@partner.example', false, { sender: 'alice@example.org', heldAtMs: 0, reason });
 
@@ -18,7 +18,7 @@ it('counts webmail only once the SMS that a message waits for is possible', asyn
 
 it('counts only S/MIME for a recipient with a strict profile', async () => {
   const withKeys = (keys: object) =>
-    availableMethods({ webmail: { hasServers: () => true } } as never, async () => ({
+    createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
       recipients: [
         { exactProfile: 'edi-energy', webmail: { unavailableReason: '' }, openPgpKey: {}, ...keys },
       ],

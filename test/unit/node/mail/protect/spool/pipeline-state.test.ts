@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { pipelineStateWriter, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { createPipelineStateWriter, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 
 describe('messages waiting in the pipeline', () => {
   it('are counted once each, by their last reason', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = { pipelineState: join(folder, 'state.json') };
-    const { setWaitReason } = pipelineStateWriter(layout);
+    const { setWaitReason } = createPipelineStateWriter(layout);
     const waits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
     for (const id of ['a', 'b', 'c', 'a']) setWaitReason(id, 'no keys');
     setWaitReason('b', 'no disk');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { newAttempt, recordResult } from '#node/mail/send/attempts/attempt.ts';
-import { attemptCheckpoints } from '#node/mail/send/attempts/attempt-checkpoints.ts';
+import { createAttemptCheckpointer } from '#node/mail/send/attempts/attempt-checkpoints.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { newCopy } from '#test/support/node/mail/send/running-send.ts';
@@ -15,7 +15,7 @@ describe('replies that arrive while a checkpoint is being written', () => {
       new Promise((end) =>
         writes.push({ marked: recipients.filter(({ state }) => state !== 'waiting').length, end }),
       );
-    const mark = attemptCheckpoints({ put }, () => 0);
+    const mark = createAttemptCheckpointer({ put }, () => 0);
     const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
     const round = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
     let resolvedCount = 0;
