@@ -178,12 +178,12 @@ async function claimRetry(
   { ledger }: IssuerPorts,
   stream: string,
   stored: readonly StoredEvent[],
-  { why: reason, resume, askAt: claimedUntil }: PendingRequest,
+  { why, resume, askAt: claimedUntil }: PendingRequest,
   meta: CommandMeta,
 ): Promise<boolean> {
   const at = meta.atMs;
   if (stored.at(-1)?.reason === RETRY_REASON && at < claimedUntil) return false;
-  const claim = { type: 'ExternalRequestPutOff', askAt: at + SEND_LEASE_MS, reason, resume, at } as const;
+  const claim = { type: 'ExternalRequestPutOff', askAt: at + SEND_LEASE_MS, why, resume, at } as const;
   const claimMeta = { ...metaForStep(meta, 'retry'), reason: RETRY_REASON };
   const draft = toNewEvent(externalRequestDecider, stream, claim, claimMeta, 0);
   return tryAppend(ledger, [draft], { stream, version: stored.length }, 0);

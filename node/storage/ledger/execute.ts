@@ -117,9 +117,13 @@ export async function appendWithRetry(
 
 /** One event of a batch. `index` numbers all events of the request. */
 export function toNewEvent<Event extends { readonly type: string }>(
-  decider: { readonly schemas: Readonly<Record<Event['type'], number>> },
+  decider: {
+    readonly schemas: Readonly<Record<Event['type'], number>>;
+    /** Only its type is used: it determines the fields that `event` must have. */
+    evolve(state: never, event: Event): unknown;
+  },
   stream: string,
-  event: Event,
+  event: NoInfer<Event>,
   meta: CommandMeta,
   index: number,
 ): NewEvent {
