@@ -220,7 +220,7 @@ function LogTimestampsCard() {
             <RowTitle>{formatInterval(currentMinutes)}</RowTitle>
             {last && <LongText>{t('logStamps.last', { ...last, time: formatDateTime(last.atMs) })}</LongText>}
             {failure && (
-              <Notice tone="warn" title={t('alarm.log-not-stamped.what')}>
+              <Notice tone="warn" title={t('alarm.log-not-stamped.what', failure)}>
                 {t('alarm.log-not-stamped.do', failure)}
               </Notice>
             )}
