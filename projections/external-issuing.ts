@@ -137,8 +137,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     if (change.type === 'ExternallyRequested') {
       // A gateway whose clock is behind must not start the count again.
       const eventMonth = toMonth(change.at);
-      const month = eventMonth > counts.month ? eventMonth : counts.month;
-      update({ month, orders: month === counts.month ? counts.orders + 1 : 1 });
+      update(eventMonth > counts.month ? { month: eventMonth, orders: 1 } : { orders: counts.orders + 1 });
     } else if (change.type === 'ExternalRequestAnswered') update({ unusable: 0 });
     else if (change.type === 'ExternalRequestRefused' && before.status === 'waiting') {
       if (isUnusable(change)) update({ unusable: counts.unusable + 1 });

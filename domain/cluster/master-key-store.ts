@@ -67,7 +67,7 @@ export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 
 export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreState, KeyStoreRefusal> = {
   zero: { home: 'software', move: null, moves: 0, tokens: [] },
-  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 },
+  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 }, // legacy name
 
   decide(command, state) {
     const { at } = command;

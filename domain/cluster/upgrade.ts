@@ -39,7 +39,7 @@ interface UpgradeRequest {
   /** In upgrade order. */
   readonly gateways: readonly UpgradedGateway[];
   /** The step timeout: how long a gateway may be unresponsive or unhealthy in one step. */
-  readonly patienceMs: number;
+  readonly patienceMs: number; // legacy name
   /** No gateway hands over its messages. */
   readonly withoutDrain: boolean;
 }
@@ -115,13 +115,13 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
     const { at } = command;
     const current = getUpgradingGateway(upgrade);
     if (command.type === 'BeginUpgrade') {
-      const { version, gateways, patienceMs, withoutDrain } = command;
+      const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
       if (current !== null)
         return upgrade?.state === 'running' && upgrade.version === version
           ? accept()
           : refuse('another-upgrade');
       if (gateways.length === 0) return refuse('nothing-to-upgrade');
-      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at });
+      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
     }
     if (upgrade === null || current === null)
       return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
@@ -157,8 +157,8 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
   evolve(upgrade, event) {
     const nextRevision = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
     if (event.type === 'UpgradeBegun') {
-      const { version, gateways, patienceMs, withoutDrain } = event;
-      const request = { version, gateways, patienceMs, withoutDrain };
+      const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
+      const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
       return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...nextRevision };
     }
     if (upgrade === null) return null;

@@ -144,7 +144,7 @@ const directoryFields = z.strictObject({
   /** Synchronisation halts for an operator if more than this share of the users, the seats or a group would disappear. */
   vanishPercentMax: z.number().int().min(0).max(100).default(10),
   /** An alert is raised when the directory has been unreachable for this long. */
-  patienceHours: z.number().int().min(1).max(8760).default(72),
+  patienceHours: z.number().int().min(1).max(8760).default(72), // legacy name
 });
 
 /** The settings that need LDAP, with the values that they have for a cloud directory. */
@@ -248,7 +248,7 @@ export const directoriesDecider: Decider<
   DirectoriesRefusal
 > = {
   zero: new Map(),
-  schemas: { DirectorySet: 2, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 },
+  schemas: { DirectorySet: 2, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 }, // legacy name
   schemaOf: (event) => (event.type === 'DirectorySet' && event.settings.cloud ? 2 : 1),
 
   decide(command, directories) {

@@ -34,8 +34,8 @@ export async function createPasskey(operator: string, credentialIds: readonly st
     },
   }).catch(throwNoPasskey);
   const { clientDataJSON: client, publicKey = '', authenticatorData: data = '' } = response;
-  // `told` is the API's field for the authenticator's response.
-  return { challenge, told: JSON.stringify({ id, client, publicKey, data }) };
+  // `told` is the API's field for the authenticator's response (legacy name).
+  return { challenge, told: JSON.stringify({ id, client, publicKey, data }) }; // legacy name
 }
 
 /** Without `credentialIds`, the passkey replaces the password, so it must verify the user by PIN or biometrics. */
@@ -49,5 +49,5 @@ export async function signWithPasskey(credentialIds: readonly string[] | null) {
     },
   }).catch(throwNoPasskey);
   const { clientDataJSON: client, authenticatorData: data, signature } = response;
-  return { challenge, told: JSON.stringify({ id, client, data, signature }) };
+  return { challenge, told: JSON.stringify({ id, client, data, signature }) }; // legacy name
 }

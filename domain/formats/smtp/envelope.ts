@@ -119,7 +119,7 @@ export interface SpoolHeader {
   /** The message has waited for a PDF password, so its sender is notified when it is released. */
   readonly pdfWaited?: true;
   /** The rule notices that were sent before the message was quarantined, so that none is sent twice. */
-  readonly told?: readonly RuleNotice[];
+  readonly told?: readonly RuleNotice[]; // legacy name
   /** The rules that quarantined the message and that an administrator overrode. Their `hold` action no longer applies. */
   readonly pastRules?: readonly string[];
   /** When an administrator last overrode a rule to release the message, or when it came back from the queue. */

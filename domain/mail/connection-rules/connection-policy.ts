@@ -3,7 +3,7 @@
  *
  * Each is replaced as a whole, so that no message is ever checked against a partial change.
  *
- * Stream `door`.
+ * Stream `door` (legacy name).
  */
 import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';

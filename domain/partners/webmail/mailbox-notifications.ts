@@ -39,5 +39,5 @@ export const mailboxNotificationsDecider: Decider<
     return accept({ type: 'WebmailPartnerTold', what, item, node, at });
   },
   evolve: (notifications, { what, item, node, at }) => ({ ...notifications, [what]: { item, node, at } }),
-  schemas: { WebmailPartnerTold: 1 },
+  schemas: { WebmailPartnerTold: 1 }, // legacy name
 };

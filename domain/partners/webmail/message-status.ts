@@ -90,7 +90,7 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
   schemas: {
     WebmailLetterRecalled: 1,
     WebmailRecallAnswered: 1,
-    WebmailSenderTold: 1,
+    WebmailSenderTold: 1, // legacy name
     WebmailAccessWithdrawn: 1,
     WebmailExpirySet: 1,
     WebmailAccessChangeConfirmed: 1,

@@ -148,7 +148,7 @@ export interface WebmailAccount {
   /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
   readonly untold: number | null;
   /** The version of the last change that the partner was notified of. */
-  readonly told: number;
+  readonly told: number; // legacy name
   /** The version at which 2FA was last removed, or 0. A second factor set up before then is void. */
   readonly secondRemoved: number;
   /** The partner's choice, or null for the language of the sender's mail domain. */
@@ -190,7 +190,7 @@ export const webmailAccountDecider: Decider<
     reminders: 0,
     closed: null,
     untold: null,
-    told: 0,
+    told: 0, // legacy name
     secondRemoved: 0,
     language: null,
     version: 0,
@@ -205,7 +205,7 @@ export const webmailAccountDecider: Decider<
     WebmailLanguageSet: 1,
     WebmailSecondStepRemoved: 1,
     WebmailAccountClosed: 1,
-    WebmailChangeTold: 1,
+    WebmailChangeTold: 1, // legacy name
     WebmailAccountErased: 1,
     WebmailAccountSuperseded: 1,
     WebmailAccountDiscarded: 1,
@@ -309,7 +309,7 @@ export const webmailAccountDecider: Decider<
           closed: null,
           // An invitation needs the mailbox to exist. Otherwise the first message creates it.
           untold: invitedUntil === null ? null : version,
-          told: version,
+          told: version, // legacy name
         };
       }
       case 'WebmailAccountReopened':
@@ -367,7 +367,7 @@ export const webmailAccountDecider: Decider<
         };
       }
       case 'WebmailChangeTold':
-        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;
+        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
     }
   },
 };

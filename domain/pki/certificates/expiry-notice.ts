@@ -29,5 +29,5 @@ export const expiryNoticeDecider: Decider<RecordExpiryNotices, ExpiryNoticesReco
     return unsent.length === 0 ? accept() : accept({ type: 'EndingsTold', things: unsent, at });
   },
   evolve: (notified, { things }) => new Set([...notified, ...things.map(noticeKey)]),
-  schemas: { EndingsTold: 1 },
+  schemas: { EndingsTold: 1 }, // legacy name
 };

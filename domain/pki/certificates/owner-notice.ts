@@ -31,7 +31,7 @@ export const ownerNoticesSetting = defineSetting({
   field: 'wanted',
   schema: z.boolean(),
   initial: true,
-  otherEvents: { OwnersTold: 1 },
+  otherEvents: { OwnersTold: 1 }, // legacy name
   admin: {
     read: {
       name: 'certificates.ownerNotices',
@@ -62,7 +62,7 @@ const noticeKey = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thi
 
 export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices> = {
   zero: { wanted: ownerNoticesSetting.zero, notified: new Set() },
-  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 },
+  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
 
   decide(command, { wanted, notified }) {
     const { at } = command;

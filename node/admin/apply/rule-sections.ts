@@ -129,8 +129,8 @@ export const organisationRuleSetsSection: Section = {
   },
 };
 
-/** `door` is the API's name for the connection policy. */
-const fetchConnectionPolicy = (api: Api) => api.door.state.query();
+/** `door` is the API's name for the connection policy (legacy name). */
+const fetchConnectionPolicy = (api: Api) => api.door.state.query(); // legacy name
 
 function listRuleProblems({ problems, missed }: ConnectionRulesChangeResult): string[] {
   const forceHint = 'To set these rules anyway: sealgate connection-rules set --force';
@@ -158,7 +158,7 @@ export const connectionRulesSection: Section = {
     const lines = diff(rules, parsed.rules);
     if (lines.length === 0) return [];
     rejectLostEntries(context, path, rules, parsed.rules);
-    const setRules = api.door.setRules;
+    const setRules = api.door.setRules; // legacy name
     const applyRules = async (reason: string, dryRun: boolean): Promise<string[]> =>
       listRuleProblems(await setRules.mutate({ source: JSON.stringify(input), version, dryRun, reason }));
     for (const problem of await applyRules('dry run', true)) context.problem(path, problem);
@@ -192,7 +192,7 @@ export const connectionLimitsSection: Section = {
     const limits = { ...merged, ...Object.fromEntries(dropped.map((name) => [name, null])) };
     const after = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null));
     const lines = diff(current, after);
-    const run = (reason: string) => api.door.setLimits.mutate({ limits, reason });
+    const run = (reason: string) => api.door.setLimits.mutate({ limits, reason }); // legacy name
     return lines.length === 0 ? [] : [{ sign: '~', path, lines, run }];
   },
 };

@@ -176,7 +176,7 @@ const mailChecks = settingSection({
   current: async (api) => (await api.dkim.state.query()).checks,
   async check({ listeners, sealer }, context, path) {
     if (sealer !== null) parseOwnDomain(context, sealer, [...path, 'sealer']);
-    const state = await context.api.door.state.query();
+    const state = await context.api.door.state.query(); // legacy name
     const listenerNames = state.listeners.map(({ name }) => name);
     for (const name of listeners === 'all' ? [] : listeners)
       if (!listenerNames.includes(name))

@@ -50,7 +50,7 @@ export const RENAMED_COMMANDS: ReadonlyMap<string, string> = new Map(
     'dkim use': 'dkim activate',
     'dkim stop': 'dkim deactivate',
     'dkim checks': 'dkim inbound',
-    door: 'connection-rules show',
+    door: 'connection-rules show', // legacy name
     'door set': 'connection-rules set',
     'door explain': 'connection-rules explain',
     'door refused': 'connection-rules rejected',

@@ -110,7 +110,7 @@ const topics = {
   serviceAddress: serviceAddressRouter,
   system: systemRouter,
   dkim: dkimRouter,
-  door: connectionRulesRouter, // Connection rules.
+  door: connectionRulesRouter, // Connection rules (legacy name).
   settings: settingsRouter,
   setup: setupRouter,
   operators: operatorsRouter,
@@ -125,7 +125,7 @@ const topics = {
   endpoints: endpointsRouter,
   upgrade: upgradeRouter,
   drill: drillRouter,
-  keyHome: masterKeyRouter, // The master key store.
+  keyHome: masterKeyRouter, // The master key store (legacy name).
   contact: contactRouter,
   mailbox: mailboxRouter,
   webmail: webmailRouter,

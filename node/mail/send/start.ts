@@ -86,8 +86,8 @@ export async function startSending(
   const writer = shutdown.add(withReportsSigned(createQueueWriter(layout), layout));
   const clock = watchClock(layout, log);
   const journal = await openStateJournal(layout, log, onBroken, (state) => {
-    // `delayTold`: the delay notification has already been sent.
-    const noticeAtMs = state.delayTold ? Infinity : state.queuedAtMs + send.delayNoticeAfterMs;
+    // `delayTold`: the delay notification has already been sent (legacy name).
+    const noticeAtMs = state.delayTold ? Infinity : state.queuedAtMs + send.delayNoticeAfterMs; // legacy name
     return Math.min(state.expiresAtMs, noticeAtMs) + clock.slackMs(state.queuedAtMs);
   });
   shutdown.add(journal);

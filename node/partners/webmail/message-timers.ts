@@ -132,7 +132,7 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
     const waiting = unread.filter((row) => announceTime(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
       notify({ note: 'waiting', ...noteFields(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivalTime)) });
-      await updateRows(waiting, { waitingToldAtMs: nowMs });
+      await updateRows(waiting, { waitingToldAtMs: nowMs }); // legacy name
     }
 
     const [first] = unread
@@ -141,9 +141,9 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
     if (first) {
       notify({ note: 'ending', ...noteFields(first), endsAtMs: expiryTime(first) });
       const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS,
+        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
       );
-      await updateRows(warned, { endingToldAtMs: nowMs });
+      await updateRows(warned, { endingToldAtMs: nowMs }); // legacy name
     }
   }
 
@@ -196,10 +196,10 @@ export function startMessageTimers(
 const expiryTime = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 
 const announceTime = (row: ItemRow): number =>
-  row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER;
+  row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER; // legacy name
 
 const warningTime = (row: ItemRow): number =>
-  row.endingToldAtMs === undefined
+  row.endingToldAtMs === undefined // legacy name
     ? expiryTime(row) - Math.min(EXPIRY_WARNING_MS, (expiryTime(row) - row.atMs) / 3)
     : NEVER;
 

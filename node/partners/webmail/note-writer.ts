@@ -30,7 +30,7 @@ export function createNoteWriter(
   return (note) => {
     const key = shared()?.spoolKey;
     if (key === undefined) return; // Without a gateway there are no mailboxes.
-    const header: NoteHeader = { v: 1, told: note }; // `told` is the note's field in the file format.
+    const header: NoteHeader = { v: 1, told: note }; // `told` is the note's field in the file format (legacy name).
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).sealAll(header, []));
     const tempFile = join(folder, randomBytes(16).toString('hex'));
     writeFileSync(tempFile, sealed, { mode: FILE_MODE, flush: true });

@@ -52,7 +52,7 @@ export interface QueuedState {
   /** When a quarantined report to an outside address is deleted. If absent, an operator decides. */
   readonly heldUntilMs?: number;
   /** Whether the sender has been notified of the delay, that is, the delay notice was queued. */
-  readonly delayTold: boolean;
+  readonly delayTold: boolean; // legacy name
   /** The destination that was unreachable. All its messages are retried as soon as it responds. */
   readonly unreachable: string | null;
   readonly recipients: readonly RecipientState[];

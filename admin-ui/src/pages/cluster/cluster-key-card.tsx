@@ -21,6 +21,7 @@ export function ClusterKeyCard() {
   const { t } = useTranslation();
   const { data, error } = useQuery(
     trpc.keyHome.status.queryOptions(undefined, {
+      // legacy name
       refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
     }),
   );
@@ -102,8 +103,8 @@ function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<M
       <ReasonButton
         button={<SecondaryButton>{t(`${topic}.action`)}</SecondaryButton>}
         {...dialogTexts(t, topic)}
-        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })}
-        onDone={() => invalidate(trpc.keyHome)}
+        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
+        onDone={() => invalidate(trpc.keyHome)} // legacy name
       />
     </Group>
   );

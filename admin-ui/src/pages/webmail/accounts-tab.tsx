@@ -34,7 +34,7 @@ import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 
-/** `told`: the account still has its generated password. `chosen`: the user has set their own. */
+/** `told`: the account still has its generated password. `chosen`: the user has set their own (legacy name). */
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
 export function AccountsTab() {
@@ -102,7 +102,7 @@ type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 
 const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   invited: 'calm',
-  told: 'calm', // The account still has its generated password.
+  told: 'calm', // The account still has its generated password (legacy name).
   chosen: 'good',
   closed: 'none',
 };

@@ -28,7 +28,7 @@ export const commands: Commands = {
         throw new UsageError('exactly one file is required');
       const { planFile } = await loadPlanner();
       const { problems, warnings, steps } = await planFile(api, file, input.prune);
-      // In the JSON output, `doubts` holds the warnings and `told` the notes returned by the steps.
+      // In the JSON output, `doubts` holds the warnings and `told` the notes returned by the steps (legacy name).
       if (problems.length > 0) {
         print({ problems, doubts: warnings, changes: [], applied: 0 }, problems, 'Nothing was changed.');
         return false;
@@ -42,7 +42,7 @@ export const commands: Commands = {
       const outcome = input.dryRun ? `${total}; nothing was changed (--dry-run).` : `${total} made.`;
       const success = steps.length === 0 ? 'No changes: the gateway matches the file.' : outcome;
       print(
-        { problems: failures, doubts: warnings, changes, applied, told: notes },
+        { problems: failures, doubts: warnings, changes, applied, told: notes }, // legacy name
         steps.map(({ sign, path, lines }) => [`${sign} ${path.join(' ')}`, indent('    ', lines)]),
         indent('! ', warnings),
         notes,

@@ -1,4 +1,4 @@
-/** `sealgate connection-rules`: which clients may connect over SMTP, and the limits (API router `door`). */
+/** `sealgate connection-rules`: which clients may connect over SMTP, and the limits (API router `door`) (legacy name). */
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
@@ -72,7 +72,7 @@ export const commands: Commands = {
     summary: 'Print the connection rules as YAML',
     supportsAt: true,
     async run({ api, print }) {
-      const state = await api.door.state.query();
+      const state = await api.door.state.query(); // legacy name
       print(state, state.source.trimEnd() || '# no rules: any client that can reach a listener may connect');
     },
   }),
@@ -88,6 +88,7 @@ export const commands: Commands = {
     },
     async run({ api, print }, { file, force, dryRun, reason }) {
       const result = await api.door.setRules.mutate({
+        // legacy name
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
@@ -128,6 +129,7 @@ export const commands: Commands = {
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
       const results = await api.door.explain.mutate({
+        // legacy name
         peer,
         listener,
         localAddress: local,
@@ -159,6 +161,7 @@ export const commands: Commands = {
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
     run: listRows((api) => api.door.refused.query(), {
+      // legacy name
       time: (r) => formatTime(r.atMs),
       client: (r) => r.peer,
       listener: (r) => r.listener,
@@ -173,7 +176,7 @@ export const commands: Commands = {
     summary: 'Show the limits for all connections, and where each is set',
     supportsAt: true,
     async run({ api, print }) {
-      const { limits } = await api.door.state.query();
+      const { limits } = await api.door.state.query(); // legacy name
       print(
         limits,
         table(limits, {
@@ -225,14 +228,14 @@ export const commands: Commands = {
         dns: Object.keys(dns).length > 0 ? { ...(await fetchDnsChecks(api)), ...dns } : undefined,
       });
       if (Object.keys(limits).length === 0) throw new UsageError('at least one limit is required');
-      await api.door.setLimits.mutate({ limits, reason: input.reason });
+      await api.door.setLimits.mutate({ limits, reason: input.reason }); // legacy name
       print({ done: true }, 'done; the limits take effect within a second');
     },
   }),
 };
 
 async function fetchDnsChecks(api: Api) {
-  const { limits } = await api.door.state.query();
+  const { limits } = await api.door.state.query(); // legacy name
   const value = limits.find(({ name }) => name === 'dns')?.value;
   return typeof value === 'object' ? value : null;
 }

@@ -99,7 +99,7 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const state = await api.devices.list.query();
-      const hasSubmission = state.door; // Whether a submission listener is configured.
+      const hasSubmission = state.door; // Whether a submission listener is configured (legacy name).
       print(
         state,
         table(state.devices, {

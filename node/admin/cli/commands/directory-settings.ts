@@ -94,7 +94,7 @@ const OPTION_BY_SETTING: Readonly<Record<string, string>> = {
   'cloud.apiUrl': '--api-url',
   follow: '--follow',
   vanishPercentMax: '--max-removed',
-  patienceHours: '--max-outage',
+  patienceHours: '--max-outage', // legacy name
 };
 
 /** `source` is the SERVER argument: LDAP servers, or the name of a cloud provider. */
@@ -129,7 +129,7 @@ export function mergeDirectory(
       readsCertificates: input.certificates,
       publishes: input.publish,
       vanishPercentMax: input.maxRemoved,
-      patienceHours: input.maxOutage,
+      patienceHours: input.maxOutage, // legacy name
     }),
   });
   if (result.success) return result.data;

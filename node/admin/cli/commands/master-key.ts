@@ -7,7 +7,7 @@ import { confirm } from '../core/prompt.ts';
 type MasterKey = Output<'keyHome.status'>;
 
 /** `home` is where the key is stored: in HSM tokens or in files. */
-export const fetchMasterKey = (api: Api) => api.keyHome.status.query();
+export const fetchMasterKey = (api: Api) => api.keyHome.status.query(); // legacy name
 export const fetchHsmKeys = (api: Api) => api.residentKeys.read.query();
 
 const MOVE_DESCRIPTIONS = {
@@ -75,7 +75,7 @@ export const moveMasterKeyCommand = (to: keyof typeof MOVE_DESCRIPTIONS, summary
       requireOption(reason, 'reason');
       if (process.stdin.isTTY) process.stderr.write(`${MOVE_DESCRIPTIONS[to].join('\n')}\n`);
       if (!(await confirm('Continue?'))) return false;
-      await api.keyHome.move.mutate({ to, reason });
+      await api.keyHome.move.mutate({ to, reason }); // legacy name
       const started = await fetchMasterKey(api);
       print(started, describeLocation(started), 'Repeat the command to see the progress.');
       return true;

@@ -29,7 +29,7 @@ export const commands: Commands = {
       // This comes from the event log. The rest of the status matters most when the log is unavailable.
       const masterKey = log && (await fetchMasterKey(api).catch(nullIfFailed));
       print(
-        { ...overview, keyHome: masterKey },
+        { ...overview, keyHome: masterKey }, // legacy name
         `${status.node} (${status.hostname}), Sealgate ${status.version}`,
         table(status.processes, { process: (p) => p.name, state: (p) => p.state, '': (p) => p.detail }),
         `log    ${log ? `position ${log.head}, ${log.writable ? changes : `no changes can be made: ${log.reason}`}` : 'unreachable'}`,

@@ -40,7 +40,7 @@ type Server = Output<'webmail.servers'>[number];
 
 const GIGABYTE = 1024 ** 3;
 
-/** Maps the CLI's state names to the API's: `told` has an initial password, `chosen` has set their own. */
+/** Maps the CLI's state names to the API's: `told` has an initial password, `chosen` has set their own (legacy name). */
 const API_STATES = { invited: 'invited', waiting: 'told', 'in-use': 'chosen', closed: 'closed' } as const;
 const STATE_NAMES = Object.keys(API_STATES) as (keyof typeof API_STATES)[];
 

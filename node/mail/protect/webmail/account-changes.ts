@@ -5,7 +5,7 @@
  * One gateway runs this job, and so does every gateway that is offline.
  * A change is recorded as published after it is queued; a crash in between sends it again,
  * which is harmless.
- * In the stored account, `told` is the last published change, and `untold` the one that awaits publication.
+ * In the stored account, `told` is the last published change, and `untold` the one that awaits publication (legacy name).
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -179,7 +179,7 @@ async function buildFollowUpMessage(
   const message = buildNoticeMessage(ports, {
     id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}${account.suffix}`,
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
-    kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved',
+    kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved', // legacy name
     language: resolvePartnerLanguage(ports.models, account, account.sender),
     content,
     from: sender,
@@ -210,7 +210,7 @@ async function buildInvitation(
 }
 
 function buildChangeNotice({ models }: ChangePorts, account: WebmailAccount, sender: string): NoticeContent {
-  const { handedOver, password, told: published, secondRemoved } = account;
+  const { handedOver, password, told: published, secondRemoved } = account; // legacy name
   const language = resolvePartnerLanguage(models, account, account.sender);
   const url = getWebmailUrl(models, account.sender) ?? '';
   if (password <= published) return twoFactorRemovedNotice(language, { sender, url });

@@ -133,7 +133,7 @@ function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAc
 async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = noteSchema.parse(file.header.told); // `told` holds the notification.
+  const note = noteSchema.parse(file.header.told); // `told` holds the notification (legacy name).
   await ports.handleNote(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 

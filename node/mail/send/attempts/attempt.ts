@@ -54,7 +54,7 @@ export function newAttempt(header: QueueHeader, previous: QueuedState | null, li
         previous?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
     ),
     attempts: (previous?.attempts ?? 0) + 1,
-    delayNotified: previous?.delayTold ?? false,
+    delayNotified: previous?.delayTold ?? false, // legacy name
     openJobs: 0,
     unreachable: null,
     lastAnswer: previous?.lastAnswer ?? '',
@@ -115,7 +115,7 @@ export function stateAfter(
     held: change.held || attempt.held,
     ...(attempt.isHeldByOperator && { isHeldByOperator: true }),
     ...(change.heldUntilMs === undefined ? {} : { heldUntilMs: change.heldUntilMs }),
-    delayTold: change.delayNotified, // The sender has had a delay notification.
+    delayTold: change.delayNotified, // The sender has had a delay notification (legacy name).
     unreachable: attempt.unreachable?.key ?? null,
     recipients: attempt.recipients,
     lastAnswer: attempt.lastAnswer,
@@ -154,7 +154,7 @@ export function unknownState(queueId: string, nowMs: number, lifetimeMs: number)
     attempts: 0,
     nextAtMs: nowMs,
     held: true,
-    delayTold: false,
+    delayTold: false, // legacy name
     unreachable: null,
     recipients: [],
     lastAnswer: '',

@@ -63,5 +63,5 @@ export type Note = z.infer<typeof noteSchema>;
 export interface NoteHeader {
   readonly v: 1;
   /** The note that the server reports. */
-  readonly told: Note;
+  readonly told: Note; // legacy name
 }

@@ -57,8 +57,8 @@ export interface ItemRow {
   /** The latest expiry that the sender or an operator has set. Merging copies it to `expiresAtMs`. */
   readonly newExpiry?: { readonly untilMs: number; readonly atMs: number };
   /** When the gateways were asked to announce the message, and to warn of its expiry. */
-  readonly waitingToldAtMs?: number;
-  readonly endingToldAtMs?: number;
+  readonly waitingToldAtMs?: number; // legacy name
+  readonly endingToldAtMs?: number; // legacy name
   /** When its file was removed. The row stays until the other server has removed its copy. */
   readonly goneAtMs?: number;
 }

@@ -22,7 +22,7 @@ import { RulesCard } from './rules-card.tsx';
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(trpc.door.state.queryOptions()); // `door` is the API's name for the connection rules.
+  const query = useQuery(trpc.door.state.queryOptions()); // `door` is the API's name for the connection rules (legacy name).
   return (
     <>
       <PageHeader
@@ -48,7 +48,7 @@ export function ConnectionRulesPage() {
   );
 }
 
-const testRules = api.door.explain.mutate;
+const testRules = api.door.explain.mutate; // legacy name
 
 /** Tests the current connection rules: the replies that a client would receive. */
 function TestCard({ listeners }: { listeners: readonly string[] }) {

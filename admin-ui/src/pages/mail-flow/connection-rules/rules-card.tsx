@@ -46,10 +46,10 @@ async function saveRules(
   version: number,
   t: TFunction,
 ): Promise<void> {
-  // `door` is the API's name for the connection rules.
-  const result = await api.door.setRules
+  // `door` is the API's name for the connection rules (legacy name).
+  const result = await api.door.setRules // legacy name
     .mutate({ source: JSON.stringify(rows), version, anyway: isConfirmed, reason })
-    .finally(() => invalidate(trpc.door.state));
+    .finally(() => invalidate(trpc.door.state)); // legacy name
   if (result.done) return toast(t('record.saved'));
   if (result.problems.length > 0) {
     const cause = result.problems.map(({ path, message }) => `${path}: ${message}`).join('\n');
@@ -154,7 +154,7 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });
-  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
+  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' })); // legacy name
   const result = check.data;
   const canSave =
     result !== undefined &&
@@ -169,10 +169,10 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
       action={t('record.save')}
       blocked={!canSave}
       onClose={onClose}
-      onConfirm={(reason) =>
-        api.door.setRules.mutate({ source, version: state.version, anyway: true, reason })
+      onConfirm={
+        (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
       }
-      invalidates={[trpc.door.state]}
+      invalidates={[trpc.door.state]} // legacy name
     >
       <Textarea
         label={t('connectionRules.source')}

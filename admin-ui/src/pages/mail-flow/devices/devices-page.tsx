@@ -59,7 +59,9 @@ export function DevicesPage() {
     <>
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={addButton} />
       <QueryResult query={query}>
-        {({ devices, door: listener, refused: rejected }) => (
+        {(
+          { devices, door: listener, refused: rejected }, // legacy name
+        ) => (
           <>
             {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <DataTable

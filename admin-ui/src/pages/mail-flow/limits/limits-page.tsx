@@ -65,15 +65,15 @@ export function LimitsPage() {
 function IncomingLimits() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(trpc.door.state.queryOptions()); // `door` is the API's name for the connection policy.
+  const query = useQuery(trpc.door.state.queryOptions()); // `door` is the API's name for the connection policy (legacy name).
 
   async function save(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<void> {
     if (paths.length === 0) return;
     const keys = paths.map((path) => path.replace(/\..*/, ''));
     const limits = Object.fromEntries(keys.map((key) => [key, edited[key] ?? null]));
-    await api.door.setLimits.mutate({ limits, reason });
+    await api.door.setLimits.mutate({ limits, reason }); // legacy name
     toast(t('record.saved'));
-    await invalidate(trpc.door.state);
+    await invalidate(trpc.door.state); // legacy name
   }
 
   return (

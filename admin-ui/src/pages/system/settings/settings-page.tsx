@@ -47,7 +47,7 @@ export function SettingsPage() {
 function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>[] {
   const { t } = useTranslation();
   const scopeName = useScopeName();
-  const limits = useQuery(trpc.door.state.queryOptions(undefined, { enabled: useCan()('door.state') })).data
+  const limits = useQuery(trpc.door.state.queryOptions(undefined, { enabled: useCan()('door.state') })).data // legacy name
     ?.limits;
   const formatValue = ({ name, json }: SettingsEntry): string =>
     formatSetting(t, name, JSON.parse(json || 'null'));

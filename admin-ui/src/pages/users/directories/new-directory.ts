@@ -23,7 +23,7 @@ const NEW_DIRECTORY: DirectorySettings = {
   publishes: 'no',
   lookup: null,
   vanishPercentMax: 10,
-  patienceHours: 72, // How long the directory may be unreachable before an alert is raised.
+  patienceHours: 72, // How long the directory may be unreachable before an alert is raised (legacy name).
 };
 
 /** Defaults a bare host name to `ldaps://`, so that the password is not sent unencrypted. */
@@ -50,8 +50,8 @@ const CLOUD_DEFAULTS_BY_KIND: Readonly<Record<DirectoryKind, CloudDirectory | un
 
 /** Keeps only the settings that mean the same for every kind. */
 export function withKind(settings: DirectorySettings, kind: DirectoryKind): DirectorySettings {
-  const { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours } = settings;
-  const shared = { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours };
+  const { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours } = settings; // legacy name
+  const shared = { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours }; // legacy name
   return { ...NEW_DIRECTORY, ...shared, cloud: CLOUD_DEFAULTS_BY_KIND[kind] };
 }
 

@@ -30,8 +30,8 @@ export interface Credentials {
   readonly password?: string | undefined;
   /** An authenticator app code or a recovery code. */
   readonly code?: string | undefined;
-  /** `told` is the browser's response, in the format that `node/platform/auth/passkey.ts` parses. */
-  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined;
+  /** `told` is the browser's response, in the format that `node/platform/auth/passkey.ts` parses (legacy name). */
+  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined; // legacy name
 }
 
 export interface Authenticated {
@@ -158,7 +158,7 @@ export class Authenticator {
   /** A passkey counts as two factors only if the authenticator verified a PIN or biometric. */
   async #passkeyOnlySignIn({ name, passkey }: Credentials, address: string): Promise<AuthenticationResult> {
     const { signIn } = this.#deps.models;
-    const claim = passkey && readAssertionClaims(passkey.told);
+    const claim = passkey && readAssertionClaims(passkey.told); // legacy name
     const id = claim?.isVerified
       ? signIn.findOperator((factors) => factors.passkeys.some((p) => p.id === claim.id))
       : null;
@@ -235,7 +235,7 @@ export class Authenticator {
   /** Works without a writable event log: unlike a code on a screen, the signature is seen only by the browser and the gateway. */
   async #verifyPasskey(
     operator: string,
-    { challenge, told: response }: NonNullable<Credentials['passkey']>,
+    { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name
   ): Promise<boolean> {
     const deps = this.#deps;
     const factors = deps.models.signIn.getCredentials(operator);

@@ -23,8 +23,8 @@ import { executeOrThrow } from './sign-in-deps.ts';
 import { getFactors } from './sign-in-service.ts';
 
 const ticketInput = z.string().max(1_000);
-/** `told` is the browser's WebAuthn response. */
-export const passkeyResponse = z.strictObject({ challenge: ticketInput, told: z.string().max(12_000) });
+/** `told` is the browser's WebAuthn response (legacy name). */
+export const passkeyResponse = z.strictObject({ challenge: ticketInput, told: z.string().max(12_000) }); // legacy name
 /** `app`, `all` or a passkey ID. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
@@ -103,7 +103,7 @@ export const twoFactorProcedures = {
   addPasskey: changeWithRecoveryCodes
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
-      const { challenge, told: response, name, page } = input;
+      const { challenge, told: response, name, page } = input; // legacy name
       const { deps, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpiredError();
       const created = verifyRegistration(response, challenge, toRelyingParty(page), at);

@@ -42,6 +42,7 @@ export interface DevicesState {
   readonly refused: DeviceActivity['refused'];
   /** The submission endpoint for devices; null if `receive.submission` is not set. */
   readonly door: {
+    // legacy name
     readonly host: string;
     readonly port: number | null;
     readonly tlsPort: number | null;
@@ -83,7 +84,7 @@ export function createDevicesService(deps: ServiceDeps) {
           last: activity?.devices[device.name] ?? null,
         })),
         refused: activity?.refused.toReversed() ?? [],
-        door: submission
+        door: submission // legacy name
           ? {
               host: publicName(settings),
               port: portOrNull(submission.port),

@@ -29,7 +29,7 @@ const recordSchema = z.object({
   /** When it was first absent; null until it is resolved. */
   endedAtMs: z.number().nullable(),
   /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
-  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
+  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()), // legacy name
 });
 export type AlertRecord = z.infer<typeof recordSchema>;
 
@@ -57,7 +57,7 @@ export const createAlertState = (records: AlertRecord[]): AlertState => ({
   absentSince: new Map(),
 });
 
-const channelNotifications = (record: AlertRecord) => record.told;
+const channelNotifications = (record: AlertRecord) => record.told; // legacy name
 
 export const alertKey = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
@@ -116,7 +116,7 @@ export function updateAlertState(
     seenSince.set(key, sinceMs);
     if (!alert.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
     seenSince.delete(key);
-    const record = { alarm: alert, sinceMs, endedAtMs: null, told: {} };
+    const record = { alarm: alert, sinceMs, endedAtMs: null, told: {} }; // legacy name
     state.records.push(record);
     changed.push(record);
   }

@@ -102,7 +102,7 @@ export const webmailRouter = router({
       z.strictObject({
         ...pageInput('address', 'state', 'openedAtMs'),
         address: address.optional(),
-        /** `told`: the password was generated for the recipient. `chosen`: the recipient set it. */
+        /** `told`: the password was generated for the recipient. `chosen`: the recipient set it (legacy name). */
         state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
       }),
     )

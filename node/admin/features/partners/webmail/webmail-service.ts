@@ -241,7 +241,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     removeSecondStep: ({ address }: { address: string }, actor: Actor) =>
       changeAccount(removeTwoFactor, address, actor),
     async statistics(): Promise<WebmailStatistics> {
-      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // `told`: a password issued by the gateway is still valid.
+      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // `told`: a password issued by the gateway is still valid (legacy name).
       for (const { state } of listAccounts(models, webmail.accounts())) byState[state] += 1;
       const { servers, refusedPosts } = readWebmailState(deps.layout);
       // Every server holds every mailbox, so the highest count is the most accurate.

@@ -122,7 +122,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     );
     if (response !== null || sinceMs === null) return response;
     while (performance.now() < deadlineMs) {
-      const startedAtMs = (await peerStartTime(node)) ?? sinceMs;
+      const startedAtMs: number = (await peerStartTime(node)) ?? sinceMs;
       if (startedAtMs !== sinceMs) return {};
       await sleep(POLL_MS);
     }

@@ -205,7 +205,7 @@ function upgradeService(
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
       const gateways = upgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
-      const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS }; // `patienceMs` is the timeout for each step.
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS }; // `patienceMs` is the timeout for each step (legacy name).
       await executeCommand(deps, { type: 'BeginUpgrade', ...request }, actor);
     },
     /** Resumes after a failure, at the gateway where the upgrade stopped. */

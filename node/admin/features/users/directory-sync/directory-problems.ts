@@ -24,7 +24,7 @@ export interface DirectoryConcern {
 
 /** Nothing is removed when a directory is stale: users keep their last known state. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
-  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // `patienceHours` is the timeout.
+  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // `patienceHours` is the timeout (legacy name).
 
 const SECRET_NOTICE_MS = 30 * DAY_MS;
 

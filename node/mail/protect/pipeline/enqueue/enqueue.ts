@@ -246,10 +246,10 @@ const domainOf = (address: string): string => address.slice(address.lastIndexOf(
 /** Records the notices sent now, so that they are not repeated when the message is released. */
 export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
   const notified = new Set([
-    ...(header.told ?? []),
+    ...(header.told ?? []), // legacy name
     ...notices.flatMap((notice) => notice.ruleNotices ?? []),
   ]);
-  return notified.size === 0 ? header : { ...header, told: [...notified] }; // `told` lists the notices already sent.
+  return notified.size === 0 ? header : { ...header, told: [...notified] }; // `told` lists the notices already sent (legacy name).
 }
 
 /** If TLS has failed and no method is left, a release tries it again: the recipient's server may have been repaired. */

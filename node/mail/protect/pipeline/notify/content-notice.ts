@@ -24,7 +24,7 @@ export async function takeContentNoticeQuota(
   { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<AlertQuota> {
   const explained = plans.filter((plan) => reportableFindings(plan).length > 0);
-  const wasNotified = header.told?.includes('acknowledge'); // `told` lists the notices already sent.
+  const wasNotified = header.told?.includes('acknowledge'); // `told` lists the notices already sent (legacy name).
   const isStopped = explained.some(
     ({ end }) => end.kind === 'deleted' || (end.kind === 'hold' && !wasNotified),
   );

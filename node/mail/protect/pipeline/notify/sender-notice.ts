@@ -86,7 +86,7 @@ function shouldAcknowledge(message: MessageWithoutNotices): boolean {
   if (!canNotify(message)) return false;
   const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
   const isNowQuarantined = wasQueued && message.quarantined.length > 0;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined; // legacy name
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
@@ -102,7 +102,7 @@ async function buildSenderNotice(
   const responses = [...access.passwords.values()].map(({ answer }) => answer);
   const language = responses[0]?.senderLanguage ?? message.senderLanguage ?? 'en';
   // Distinct from the earlier notices that the message was waiting, or it would be dropped as a duplicate.
-  const { envelope, pdfWaited, told: notified } = message.header;
+  const { envelope, pdfWaited, told: notified } = message.header; // legacy name
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${newPasswordNames(access)}`;
