@@ -4,7 +4,6 @@ import type { api } from './client.ts';
 type Output<T extends { query: (...args: never[]) => Promise<unknown> }> = Awaited<ReturnType<T['query']>>;
 
 export type SessionState = NonNullable<Output<typeof api.session.current>>;
-export type Role = SessionState['roles'][number];
 export type Overview = Output<typeof api.status.overview>;
 export type GatewayStatus = Overview['status'];
 export type Alert = Overview['alarms'][number];

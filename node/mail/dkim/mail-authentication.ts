@@ -65,6 +65,7 @@ async function withFollowUps(
     header,
     mail: Buffer.concat([...pieces]).toString('base64'),
   }));
+  // biome-ignore lint/suspicious/noThenProperty: a field of the queue format, and never a function
   return { ...copy, header: { ...copy.header, then: followUps } };
 }
 

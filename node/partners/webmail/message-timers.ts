@@ -2,7 +2,7 @@
  * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
  * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
  * owner closed the mailbox are deleted too, because nobody can read them. A note is an event reported to the gateways
- * (protocol/notes.ts). A row's `waitingToldAtMs` and `endingToldAtMs` record when its announcement and its expiry
+ * (protocol/notes.ts). A row's legacy names `waitingToldAtMs` and `endingToldAtMs` record when its announcement and its expiry
  * warning were requested.
  *
  * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept

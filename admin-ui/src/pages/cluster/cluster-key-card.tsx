@@ -21,7 +21,6 @@ export function ClusterKeyCard() {
   const { t } = useTranslation();
   const { data, error } = useQuery(
     trpc.keyHome.status.queryOptions(undefined, {
-      // legacy name
       refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
     }),
   );

@@ -88,7 +88,6 @@ export const commands: Commands = {
     },
     async run({ api, print }, { file, force, dryRun, reason }) {
       const result = await api.door.setRules.mutate({
-        // legacy name
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
@@ -129,7 +128,6 @@ export const commands: Commands = {
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
       const results = await api.door.explain.mutate({
-        // legacy name
         peer,
         listener,
         localAddress: local,
@@ -161,7 +159,6 @@ export const commands: Commands = {
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
     run: listRows((api) => api.door.refused.query(), {
-      // legacy name
       time: (r) => formatTime(r.atMs),
       client: (r) => r.peer,
       listener: (r) => r.listener,

@@ -29,8 +29,6 @@ const hashToken = (token: string): string => createHash('sha256').update(token).
 
 type TokenRequest = Pick<TokenRow, 'scope' | 'organisation'> & { name: string; days: number };
 
-export type TokensService = ReturnType<typeof tokensService>;
-
 export function tokensService(deps: ServiceDeps) {
   const { apiTokens } = deps.models;
   return {

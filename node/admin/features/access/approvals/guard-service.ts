@@ -28,8 +28,6 @@ interface ApprovedCall {
   readonly requester: string;
 }
 
-export type GuardService = ReturnType<typeof createGuardService>;
-
 export function createGuardService(deps: ServiceDeps) {
   const { approvals } = deps.models;
 

@@ -63,8 +63,6 @@ interface GuideDeps extends Pick<ServiceDeps, 'models'>, GatewaysDeps {
   readonly cloud: Pick<CloudService, 'words'>;
 }
 
-export type CloudGuideService = ReturnType<typeof createCloudGuideService>;
-
 export function createCloudGuideService(deps: GuideDeps) {
   const { models, settings, traces, cloud } = deps;
   async function listGatewayHosts({ settings: { setup } }: KnownCloudServer): Promise<string[]> {

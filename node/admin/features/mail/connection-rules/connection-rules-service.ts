@@ -248,8 +248,6 @@ function normalizeAddress(address: string): string {
   return parsed.ok ? parsed.address.text : address;
 }
 
-export type ConnectionRulesService = ReturnType<typeof createConnectionRulesService>;
-
 export function createConnectionRulesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
   const listeners = [...settings.receive.listeners, ...buildDeviceListeners(settings)];

@@ -42,7 +42,6 @@ export interface DevicesState {
   readonly refused: DeviceActivity['refused'];
   /** The submission endpoint for devices; null if `receive.submission` is not set. */
   readonly door: {
-    // legacy name
     readonly host: string;
     readonly port: number | null;
     readonly tlsPort: number | null;
@@ -56,8 +55,6 @@ export interface NewIdentity {
   readonly key: string;
   readonly notAfterMs: number;
 }
-
-export type DevicesService = ReturnType<typeof createDevicesService>;
 
 export function createDevicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;

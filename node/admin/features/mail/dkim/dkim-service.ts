@@ -73,8 +73,6 @@ interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'dnsRecords'>;
 }
 
-export type DkimService = ReturnType<typeof createDkimService>;
-
 export function createDkimService(deps: Deps) {
   const { models, settings, fetch } = deps;
   const { dkim, users } = models;

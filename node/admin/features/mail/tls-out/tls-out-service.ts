@@ -199,8 +199,6 @@ const FAULTS_MAX = 10;
 const REPORTERS_MAX = 20;
 const DOMAIN_PATTERN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-export type TlsOutService = ReturnType<typeof createTlsOutService>;
-
 export function createTlsOutService(deps: RouteDeps) {
   return {
     /** Queries DNS and the domain's web server, without connecting to a mail server. */

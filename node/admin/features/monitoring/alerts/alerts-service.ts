@@ -44,8 +44,6 @@ type Destination = Pick<AlertChannel, 'target' | 'sealed'>;
 
 const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed together with the URL.
 
-export type AlertsService = ReturnType<typeof createAlertsService>;
-
 export function createAlertsService(deps: AlertsDeps) {
   const { models, alertMonitor } = deps;
   function requireChannel(name: string): AlertChannel {

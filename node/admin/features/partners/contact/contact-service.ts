@@ -57,8 +57,6 @@ interface NewLink {
   readonly days?: number | undefined;
 }
 
-export type ContactService = ReturnType<typeof contactService>;
-
 export function contactService(deps: ServiceDeps) {
   const { models } = deps;
   const { contact, users, webmail } = models;

@@ -62,8 +62,6 @@ interface Deps extends ServiceDeps {
 
 type Entry = { readonly address: string; readonly number: string };
 
-export type PhoneNumbersService = ReturnType<typeof phoneNumbersService>;
-
 export function phoneNumbersService(deps: Deps) {
   return {
     /** Searches addresses only, because the numbers are encrypted. */

@@ -32,8 +32,6 @@ interface Deps extends ServiceDeps {
   readonly directory: UserDirectory;
 }
 
-export type SmsService = ReturnType<typeof smsService>;
-
 export function smsService(deps: Deps) {
   const { models, keys, layout } = deps;
   let sender: Sms | null = null;

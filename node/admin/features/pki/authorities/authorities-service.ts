@@ -214,8 +214,6 @@ const toPendingRequest = ({ authorityId, request }: CaRequest): PendingAuthority
   pem: csrToPem(fromBase64Url(request)),
 });
 
-export type AuthoritiesService = ReturnType<typeof authoritiesService>;
-
 export function authoritiesService(deps: AuthoritiesDeps) {
   const { authority, ledger } = deps;
   const { rootKey } = authority;

@@ -43,8 +43,6 @@ export interface ReissueProgress {
   readonly failed: readonly { readonly address: string; readonly why: string }[];
 }
 
-export type IssuanceService = ReturnType<typeof issuanceService>;
-
 export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
   const loadReissue = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);

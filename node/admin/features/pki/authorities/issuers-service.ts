@@ -103,8 +103,6 @@ interface Deps extends ServiceDeps, Pick<OrderDeps, 'directory'> {
   readonly fetch: Pick<FetchPort, 'exchange'>;
 }
 
-export type IssuersService = ReturnType<typeof issuersService>;
-
 export function issuersService(deps: Deps) {
   const { models } = deps;
   const { externalIssuing } = models;

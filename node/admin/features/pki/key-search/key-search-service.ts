@@ -44,8 +44,6 @@ export interface KeySearchState {
 const KEYS_MAX = 50; // Per server; an operator reviews them.
 const KNOWN_KEYS_MAX = 5; // Each costs a request.
 
-export type KeySearchService = ReturnType<typeof keySearchService>;
-
 export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }) {
   const { models, keys, settings } = deps;
   const currentSearch = () => models.keySearch.search;

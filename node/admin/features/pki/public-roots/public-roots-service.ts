@@ -123,8 +123,6 @@ export interface PublicRootsDeps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'get'>;
 }
 
-export type PublicRootsService = ReturnType<typeof publicRootsService>;
-
 export function publicRootsService(deps: PublicRootsDeps) {
   const { models, nowMs } = deps;
   const publishTlsRoots = createTlsRootsPublisher(deps);

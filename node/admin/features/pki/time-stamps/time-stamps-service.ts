@@ -50,8 +50,6 @@ interface Deps extends ServiceDeps {
   readonly validator: CertificateValidator;
 }
 
-export type TimeStampsService = ReturnType<typeof timeStampsService>;
-
 export function timeStampsService(deps: Deps) {
   const { models, keys } = deps;
   const findServer = (url: string): TimeStampServer | null =>

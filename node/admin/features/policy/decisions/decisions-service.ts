@@ -181,8 +181,6 @@ interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'setting
   readonly nowMs: () => number;
 }
 
-export type DecisionsService = ReturnType<typeof decisionsService>;
-
 export function decisionsService(deps: DecisionsDeps) {
   const { policy } = deps.models;
   const resolveOwner = ({ organisation }: RuleSetOwner): string | null =>

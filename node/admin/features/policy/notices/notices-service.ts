@@ -48,8 +48,6 @@ function requireValid(template: NoticeTemplate): void {
   });
 }
 
-export type NoticesService = ReturnType<typeof noticesService>;
-
 export function noticesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
   const { notices, users } = models;

@@ -48,8 +48,6 @@ const toEntry = (scope: string, section: Section): RequestedEntry => ({
   value: Object.keys(section).length === 0 ? null : toYaml(section),
 });
 
-export type BuiltInWebmailService = ReturnType<typeof builtInWebmailService>;
-
 export function builtInWebmailService(
   { settings, layout }: ServiceDeps,
   settingsApi: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,

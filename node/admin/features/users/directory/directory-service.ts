@@ -103,7 +103,7 @@ export interface UserView extends UserFacts {
  * What the rules see of a user: each attribute and group, its source and age, and the rules that use it. `addresses`
  * are all addresses that resolve to the user.
  */
-export function buildUserView(
+function buildUserView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],
   facts: UserFacts,
