@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { readDurations, totalSeconds } from '#test/support/runner/durations.ts';
 import { ciFiles, suiteOf } from '#test/support/runner/suites.ts';
 
-/** The other ten minutes go to installing packages, building, and `npm test`. */
-const BUDGET_SECONDS = 20 * 60;
+/** The other eleven minutes go to installing packages, building, and `npm test`. */
+const BUDGET_SECONDS = 19 * 60;
 
 /** How many files of each suite run at once on two cores, as they did when their durations were recorded. */
 const CONCURRENCY = { 'test/integration/': 3, 'test/system/': 3, 'test/cluster/': 2 };
