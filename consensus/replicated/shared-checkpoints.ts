@@ -51,7 +51,7 @@ export function decodeCheckpoint(
 
 export class SharedCheckpoints {
   readonly #ports: CheckpointPorts;
-  readonly #unpublished: SignedHead[] = [];
+  readonly #unpublished = new Set<SignedHead>();
 
   constructor(ports: CheckpointPorts) {
     this.#ports = ports;
@@ -62,20 +62,20 @@ export class SharedCheckpoints {
     const { clusterId, signer, intervalEvents } = this.#ports;
     for (const event of events) {
       if (event.position % BigInt(intervalEvents) !== 0n && !isRedaction(event)) continue;
-      this.#unpublished.push(signHead('checkpoint', event, { clusterId, signer, atMs: event.atMs }));
+      this.#unpublished.add(signHead('checkpoint', event, { clusterId, signer, atMs: event.atMs }));
     }
   }
 
-  /** Publishes the signed checkpoints. Any that fail are kept for the next call. */
+  /** Publishes the signed checkpoints. Any that fail are kept for the next call. Calls may overlap. */
   async write(): Promise<void> {
-    while (this.#unpublished.length > 0) {
+    for (const head of this.#unpublished) {
       try {
-        await this.#add(this.#unpublished[0]!);
+        await this.#add(head);
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error;
         return;
       }
-      this.#unpublished.shift();
+      this.#unpublished.delete(head);
     }
   }
 
