@@ -21,13 +21,13 @@ export interface LogClock {
   /** Monotonic milliseconds. */
   elapsedMs(): number;
   /** Runs `run` once after `delayMs`. Returns a function that cancels it. */
-  after(delayMs: number, run: () => void): () => void;
+  schedule(delayMs: number, run: () => void): () => void;
 }
 
 export const SYSTEM_CLOCK: LogClock = {
   nowMs: () => Date.now(),
   elapsedMs: () => performance.now(),
-  after: (delayMs, run) => {
+  schedule: (delayMs, run) => {
     const timer = setTimeout(run, delayMs).unref();
     return () => clearTimeout(timer);
   },
@@ -40,7 +40,7 @@ export class Checkpoints {
   readonly #context: CheckpointContext;
   readonly #closed: AbortSignal;
   #lastPosition: Position = 0n;
-  #cancel: (() => void) | null = null;
+  #cancelTimer: (() => void) | null = null;
 
   private constructor(store: LevelStore, context: CheckpointContext, closed: AbortSignal) {
     this.#store = store;
@@ -78,17 +78,17 @@ export class Checkpoints {
       const headMoved = this.#store.waitForChange();
       const uncoveredEvents = this.#store.state.position - this.#lastPosition;
       if (uncoveredEvents >= CHECKPOINT_EVENTS) await this.#writeCheckpoint();
-      else if (uncoveredEvents > 0n && !this.#cancel) {
-        this.#cancel = this.#context.clock.after(CHECKPOINT_MS, () => void this.#writeCheckpoint());
+      else if (uncoveredEvents > 0n && !this.#cancelTimer) {
+        this.#cancelTimer = this.#context.clock.schedule(CHECKPOINT_MS, () => void this.#writeCheckpoint());
       }
       await headMoved;
     }
-    this.#cancel?.();
+    this.#cancelTimer?.();
   }
 
   async #writeCheckpoint(): Promise<void> {
-    this.#cancel?.();
-    this.#cancel = null;
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
     const { clusterId, signer, clock } = this.#context;
     try {
       this.#lastPosition = await this.#store.write(async () => {

@@ -6,12 +6,12 @@ import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from './files.ts';
 
-const FILE = 'open';
+const MARKER_FILE = 'open';
 
 /** Returns true if the log was not closed cleanly last time. */
 export async function markOpen(folder: string): Promise<boolean> {
   try {
-    const file = await open(join(folder, FILE), 'wx', 0o600);
+    const file = await open(join(folder, MARKER_FILE), 'wx', 0o600);
     await file.close();
     await syncFolder(folder);
     return false;
@@ -22,5 +22,5 @@ export async function markOpen(folder: string): Promise<boolean> {
 }
 
 export async function markClosed(folder: string): Promise<void> {
-  await rm(join(folder, FILE), { force: true });
+  await rm(join(folder, MARKER_FILE), { force: true });
 }

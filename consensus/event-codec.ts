@@ -19,6 +19,10 @@ const TRAILER_BYTES = HASH_BYTES + SIGNATURE_BYTES;
 const FORMAT = 1;
 const FIXED_BYTES = 1 + 8 + 4 + 8 + 8 + 4;
 const POSITION_OFFSET = 1;
+const GENERATION_OFFSET = 9;
+const VERSION_OFFSET = 13;
+const TIME_OFFSET = 21;
+const SCHEMA_OFFSET = 29;
 const REDACTED = 2;
 const REDACTED_BY_OFFSET = 1 + HASH_BYTES;
 const REDACTED_BYTES = REDACTED_BY_OFFSET + 8;
@@ -119,14 +123,14 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
     id,
     stream,
     kind,
-    schema: record.readUInt32BE(29),
-    atMs: readSafeInteger(record, 21),
+    schema: record.readUInt32BE(SCHEMA_OFFSET),
+    atMs: readSafeInteger(record, TIME_OFFSET),
     actor,
     reason,
     payload: view(payloadOffset, end),
     position: samePosition ? hints.position : record.readBigUInt64BE(POSITION_OFFSET),
-    generation: record.readUInt32BE(9),
-    version: readSafeInteger(record, 13),
+    generation: record.readUInt32BE(GENERATION_OFFSET),
+    version: readSafeInteger(record, VERSION_OFFSET),
     node,
     prev:
       hints?.prev && hashEqualsAt(record, offset, hints.prev)

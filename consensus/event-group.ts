@@ -19,7 +19,7 @@ import {
 import { isRedaction } from './redaction.ts';
 import type { Signer } from './signing.ts';
 
-const KNOWN_STREAMS_MAX = 10_000; // Stream versions cached in memory, about 1 MB.
+const CACHED_STREAMS_MAX = 10_000; // Stream versions cached in memory, about 1 MB.
 
 /** An event with its record, ready to be written. */
 export interface SealedEvent {
@@ -66,7 +66,7 @@ export class StreamVersions {
 
   /** Must be called for every event that the log commits. */
   record(events: readonly SealedEvent[]): void {
-    if (this.#cache.size + events.length > KNOWN_STREAMS_MAX) this.#cache.clear();
+    if (this.#cache.size + events.length > CACHED_STREAMS_MAX) this.#cache.clear();
     for (const { event } of events) {
       if (isRedaction(event)) this.#cache.clear(); // It may have renamed streams.
       this.#cache.set(event.stream, event.version);
@@ -157,10 +157,10 @@ class Group {
       const isFinal = last <= this.#head.position;
       return { pending, appended, isFinal, settle: () => pending.resolve(appended) };
     }
-    const known = recordedPositions.find((position) => position !== undefined)!;
-    const message = `an id of this batch was recorded in another one, at position ${known}`;
-    const conflict = new LogError('version-conflict', message, known);
-    const isFinal = known <= this.#head.position;
+    const recordedAt = recordedPositions.find((position) => position !== undefined)!;
+    const message = `an id of this batch was recorded in another one, at position ${recordedAt}`;
+    const conflict = new LogError('version-conflict', message, recordedAt);
+    const isFinal = recordedAt <= this.#head.position;
     return { pending, appended: null, isFinal, settle: () => pending.reject(conflict) };
   }
 

@@ -57,7 +57,7 @@ export class HeadFile {
   readonly #file: FileHandle;
   /** The slot to write next, which is never the one with the newest state. */
   #slot: 0 | 1;
-  readonly #writes = new Lock();
+  readonly #writeLock = new Lock();
   #deferred: { state: LogState; timer: NodeJS.Timeout } | null = null;
   #failure: { error: unknown } | null = null;
 
@@ -85,7 +85,7 @@ export class HeadFile {
 
   /** Resolves when the state is on stable storage. */
   write(state: LogState): Promise<void> {
-    return this.#writes.run(() =>
+    return this.#writeLock.run(() =>
       this.#writeSlot(state).catch((error) => {
         this.#failure ??= { error };
         throw error;
@@ -102,11 +102,10 @@ export class HeadFile {
     this.#slot = this.#slot === 0 ? 1 : 0;
   }
 
-  /** Writes within COALESCE_MS, coalescing later states. Failures are reported by `throwIfFailed` and `settled`. */
-  writeSoon(state: LogState): void {
+  /** Writes within COALESCE_MS, coalescing later states. Failures are reported by `throwIfFailed` and `flush`. */
+  writeDeferred(state: LogState): void {
     if (this.#deferred) this.#deferred.state = state;
-    else
-      this.#deferred = { state, timer: setTimeout(() => void this.settled().catch(() => {}), COALESCE_MS) };
+    else this.#deferred = { state, timer: setTimeout(() => void this.flush().catch(() => {}), COALESCE_MS) };
   }
 
   /** Rethrows the error of an earlier failed write. */
@@ -115,19 +114,19 @@ export class HeadFile {
   }
 
   /** Flushes all pending writes to stable storage. Rejects if any write failed. */
-  async settled(): Promise<void> {
+  async flush(): Promise<void> {
     if (this.#deferred) {
       clearTimeout(this.#deferred.timer);
       const { state } = this.#deferred;
       this.#deferred = null;
       void this.write(state).catch(() => {});
     }
-    await this.#writes.idle();
+    await this.#writeLock.idle();
     this.throwIfFailed();
   }
 
   async close(): Promise<void> {
-    await this.settled().catch(() => {});
+    await this.flush().catch(() => {});
     await this.#file.close();
   }
 }

@@ -42,7 +42,7 @@ export class LevelDatabase {
   readonly #path: string;
   #db: Level;
   #readers = 0;
-  #idle: (() => void) | null = null;
+  #onReadersDone: (() => void) | null = null;
   #reopening: Promise<void> | null = null;
 
   private constructor(path: string, db: Level) {
@@ -126,7 +126,7 @@ export class LevelDatabase {
     try {
       if (this.#readers > 0) {
         await new Promise<void>((idle) => {
-          this.#idle = idle;
+          this.#onReadersDone = idle;
         });
       }
       await this.#db.close();
@@ -152,8 +152,8 @@ export class LevelDatabase {
     } finally {
       this.#readers -= 1;
       if (this.#readers === 0) {
-        this.#idle?.();
-        this.#idle = null;
+        this.#onReadersDone?.();
+        this.#onReadersDone = null;
       }
     }
   }

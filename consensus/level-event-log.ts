@@ -43,7 +43,7 @@ export class LevelEventLog extends LevelLog {
   }
 
   /** For importing events into this log while nothing else appends to it. */
-  get files(): LevelStore {
+  get levelStore(): LevelStore {
     return this.store;
   }
 
@@ -61,7 +61,7 @@ export class LevelEventLog extends LevelLog {
       writable: refusal === '',
       reason: refusal,
       obstacle: refusal === '' ? null : 'disk',
-      notice: this.purging.warning,
+      notice: this.purger.warning,
       damagedAt: damage?.position ?? null,
     };
   }
@@ -71,7 +71,7 @@ export class LevelEventLog extends LevelLog {
     await this.#sequencer.idle();
     this.closing.abort();
     await this.#sequencer.idle();
-    await this.purging.close();
+    await this.purger.close();
     await this.store.close();
   }
 }

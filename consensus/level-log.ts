@@ -30,7 +30,7 @@ import type { KeyRing, Signer } from './signing.ts';
 import { createSnapshotStore } from './snapshot-files.ts';
 import { followTail } from './tail.ts';
 
-const END: Position = 2n ** 64n - 1n;
+const MAX_POSITION: Position = 2n ** 64n - 1n;
 const SCRUB_PAUSE_FACTOR = 9; // Limits a scrub to a tenth of a core, so that it does not delay mail.
 const SCRUB_PAUSE_MS_MAX = 1000;
 
@@ -55,7 +55,7 @@ export abstract class LevelLog implements LocalLog {
   abstract readonly vault: VaultStore;
   protected readonly store: LevelStore;
   protected readonly closing: AbortController;
-  protected readonly purging: Purge;
+  protected readonly purger: Purge;
   readonly #options: LevelLogOptions;
 
   protected constructor(options: LevelLogOptions, parts: LevelLogParts) {
@@ -65,7 +65,7 @@ export abstract class LevelLog implements LocalLog {
     this.checkpoints = parts.checkpoints;
     this.notices = parts.store.notices;
     this.snapshots = createSnapshotStore(options.folder, parts.store);
-    this.purging = new Purge(parts.store, {
+    this.purger = new Purge(parts.store, {
       folder: options.folder,
       closed: parts.closing.signal,
       prepare: () => this.syncVault(),
@@ -87,11 +87,11 @@ export abstract class LevelLog implements LocalLog {
   abstract status(): LogStatus;
   abstract close(): Promise<void>;
 
-  async *read(from: Position, to: Position = END): AsyncGenerator<StoredEvent> {
+  async *read(from: Position, to: Position = MAX_POSITION): AsyncGenerator<StoredEvent> {
     for await (const events of readVerifiedChunks(this.store, from, to)) yield* events;
   }
 
-  readPieces(from: Position, to: Position = END): AsyncGenerator<StoredEvent[]> {
+  readChunks(from: Position, to: Position = MAX_POSITION): AsyncGenerator<StoredEvent[]> {
     return readVerifiedChunks(this.store, from, to);
   }
 
@@ -117,14 +117,14 @@ export abstract class LevelLog implements LocalLog {
   }
 
   purge(): Promise<void> {
-    return this.purging.run();
+    return this.purger.run();
   }
 
-  scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
+  scrub(options: { throttled: boolean }): Promise<ScrubReport> {
     const { signal } = this.closing;
     const throttle = async (elapsedMs: number): Promise<void> => {
       signal.throwIfAborted();
-      if (!options.unhurried) return;
+      if (!options.throttled) return;
       const pauseMs = Math.min(elapsedMs * SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MS_MAX);
       await sleep(pauseMs, undefined, { signal, ref: false });
     };

@@ -27,18 +27,18 @@ export async function* readVerifiedChunks(
   const last = to < head ? to : head;
   let next = from < 1n ? 1n : from;
   if (next > last) return;
-  const fetchChunk = (at: Position): Promise<Buffer[]> =>
-    store.db.values({ gte: eventKey(at), lte: eventKey(last) }, CHUNK_EVENTS);
+  const fetchChunk = (position: Position): Promise<Buffer[]> =>
+    store.db.values({ gte: eventKey(position), lte: eventKey(last) }, CHUNK_EVENTS);
   try {
     let previous = next === 1n ? null : await store.eventAt(next - 1n);
     let prefetched = fetchChunk(next);
     while (next <= last) {
       const records = await prefetched;
       if (records.length === 0) throw damagedEventError(next, 'is missing');
-      const after = next + BigInt(records.length);
+      const nextChunkStart = next + BigInt(records.length);
       // Prefetch the next chunk while this one is verified and consumed.
-      if (after <= last) {
-        prefetched = fetchChunk(after);
+      if (nextChunkStart <= last) {
+        prefetched = fetchChunk(nextChunkStart);
         prefetched.catch(() => {}); // The error surfaces when awaited. A reader that stops early ignores it.
       }
       const events: StoredEvent[] = [];

@@ -65,7 +65,7 @@ export class LevelStore {
   #state: LogState = EMPTY_STATE;
   #damage: Damage | null = null;
   #failure: Failure | null = null;
-  readonly #writing = new Lock();
+  readonly #writeLock = new Lock();
   #waiters: (() => void)[] = [];
   #redactions = new RedactionCheck('new-events');
   #lastRedaction: Position = 0n;
@@ -91,7 +91,7 @@ export class LevelStore {
     await syncFolder(options.folder);
     try {
       await removePurgeFolder(options.folder); // Only now that the database is locked.
-      await store.#check();
+      await store.#checkIntegrity();
       await store.#checkMeta();
     } catch (error) {
       await store.close();
@@ -163,7 +163,7 @@ export class LevelStore {
 
   /** Runs between two writes. */
   exclusive<T>(run: () => Promise<T>): Promise<T> {
-    return this.#writing.run(run);
+    return this.#writeLock.run(run);
   }
 
   /** Reads and verifies the event at a position within the log. */
@@ -182,7 +182,7 @@ export class LevelStore {
   /** Checks the head file on disk and rewrites it if it is wrong. Returns the problem found, or an empty string. */
   repairHeadFile(): Promise<string> {
     return this.exclusive(async () => {
-      await this.#headFile?.settled().catch((error) => this.#fail(error));
+      await this.#headFile?.flush().catch((error) => this.#fail(error));
       if (this.#damage || this.#failure) return '';
       const path = this.#headPath();
       const content = await readHeadFile(path);
@@ -207,9 +207,9 @@ export class LevelStore {
       this.#redactions = new RedactionCheck('new-events');
       this.#damage = null;
       this.#failure = null;
-      await this.#check();
+      await this.#checkIntegrity();
       await this.#checkMeta();
-      this.#wake();
+      this.#wakeWaiters();
     });
   }
 
@@ -217,7 +217,7 @@ export class LevelStore {
    * Replaces the files with a purged copy. `complete` finishes the copy while nothing is written, and returns the step
    * that exchanges the files, or null to keep them.
    */
-  exchangeFiles(complete: () => Promise<(() => Promise<void>) | null>): Promise<void> {
+  swapInPurgedCopy(complete: () => Promise<(() => Promise<void>) | null>): Promise<void> {
     return this.exclusive(async () => {
       await this.#assertWritable();
       const exchange = await complete();
@@ -235,14 +235,14 @@ export class LevelStore {
 
   async close(): Promise<void> {
     this.#isOpen = false;
-    await this.#writing.idle();
+    await this.#writeLock.idle();
     await this.#headFile?.close();
     await this.db.close();
     await markClosed(this.#options.folder);
-    this.#wake();
+    this.#wakeWaiters();
   }
 
-  async #check(): Promise<void> {
+  async #checkIntegrity(): Promise<void> {
     const path = this.#headPath();
     await this.#headFile?.close();
     this.#headFile = null;
@@ -293,7 +293,7 @@ export class LevelStore {
   async #recover(): Promise<void> {
     try {
       await this.db.reopen(() => undoPartialExchange(this.#options.folder));
-      await this.#check();
+      await this.#checkIntegrity();
     } catch (error) {
       this.#fail(error);
       throw new LogError(
@@ -302,7 +302,7 @@ export class LevelStore {
       );
     }
     this.#failure = null;
-    this.#wake();
+    this.#wakeWaiters();
     if (this.#damage) throw new LogError('log-damaged', this.#damage.reason, this.#damage.position);
   }
 
@@ -316,7 +316,7 @@ export class LevelStore {
     try {
       this.#headFile!.throwIfFailed();
       await this.db.write(operations);
-      if (this.#options.deferHeadFileSync) this.#headFile!.writeSoon(next);
+      if (this.#options.deferHeadFileSync) this.#headFile!.writeDeferred(next);
       else await this.#headFile!.write(next);
     } catch (error) {
       this.#fail(error);
@@ -330,7 +330,7 @@ export class LevelStore {
     let invalid = invalidRedaction;
     for (const { event } of change.events) invalid ??= this.#redactions.check(event);
     if (invalid) this.reportDamage(toDamage(damagedEventError(invalid.position, invalid.problem)));
-    this.#wake();
+    this.#wakeWaiters();
   }
 
   #fail(error: unknown): void {
@@ -340,7 +340,7 @@ export class LevelStore {
       : { kind: 'storage', reason: `the disk of the event log failed: ${message}; restart after repair` };
   }
 
-  #wake(): void {
+  #wakeWaiters(): void {
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 }

@@ -28,7 +28,7 @@ export interface LocalLog extends EventLog {
   /** Problems that were found and repaired at open, for operators. */
   readonly notices: readonly string[];
   /** Like `read`, but in chunks of several hundred events. */
-  readPieces(from: Position, to?: Position): AsyncIterable<StoredEvent[]>;
+  readChunks(from: Position, to?: Position): AsyncIterable<StoredEvent[]>;
   /** Signs the current head for an export, attesting where the log ended and when. */
   signExport(): SignedHead;
   /** A consistent copy of events, vault and checkpoints, for a backup. */
@@ -38,5 +38,5 @@ export interface LocalLog extends EventLog {
   /** Resolves when no file of this gateway's log contains what has been redacted. Also runs automatically. */
   purge(): Promise<void>;
   /** Verifies the whole log once. `status` reports any damage from then on. */
-  scrub(options: { unhurried: boolean }): Promise<ScrubReport>;
+  scrub(options: { throttled: boolean }): Promise<ScrubReport>;
 }

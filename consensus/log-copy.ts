@@ -22,7 +22,7 @@ type Entries = readonly (readonly [Buffer, Buffer])[];
 export interface LogChunk {
   /** The same in all chunks of one copy. */
   readonly position: Position;
-  readonly octets: Uint8Array;
+  readonly bytes: Uint8Array;
 }
 
 /** Throws `log-damaged` if the log is known to be damaged, and `version-conflict` if a redaction intervenes. */
@@ -39,8 +39,8 @@ export async function* copyLog(store: LevelStore): AsyncGenerator<LogChunk> {
     return { state: store.state, lastRedaction: store.lastRedaction, meta, sideChunks };
   });
   const { position } = state;
-  const toChunk = (entries: Entries): LogChunk => ({ position, octets: encodeChunk(entries) });
-  for (let bytes = sideChunks.shift(); bytes; bytes = sideChunks.shift()) yield { position, octets: bytes };
+  const toChunk = (entries: Entries): LogChunk => ({ position, bytes: encodeChunk(entries) });
+  for (let bytes = sideChunks.shift(); bytes; bytes = sideChunks.shift()) yield { position, bytes };
   for await (const entries of store.db.scan({ gte: eventKey(1n), lte: eventKey(position) }, CHUNK_ENTRIES))
     yield toChunk(entries);
   for (const range of INDEX_RANGES) {

@@ -51,7 +51,8 @@ export async function checkAtOpen(
     };
   }
   const comparison = compareWithHeadFile(state, last, headFile, allowedLag);
-  const damage = comparison.damage ?? (await checkEnds(db, state, last)) ?? (await checkVault(db, state));
+  const damage =
+    comparison.damage ?? (await checkFirstAndRecentEvents(db, state, last)) ?? (await checkVault(db, state));
   return { ...comparison, state, damage };
 }
 
@@ -103,7 +104,11 @@ async function lastPosition(db: LevelDatabase): Promise<Position> {
 }
 
 /** Checks the first event, then walks back from the last over everything that a write-ahead log could have lost. */
-async function checkEnds(db: LevelDatabase, state: LogState, last: Position): Promise<Damage | null> {
+async function checkFirstAndRecentEvents(
+  db: LevelDatabase,
+  state: LogState,
+  last: Position,
+): Promise<Damage | null> {
   if (last !== state.position) {
     const reason = `the head record says ${state.position}, the last event is ${last}`;
     return { position: (last < state.position ? last : state.position) + 1n, reason };

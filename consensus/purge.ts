@@ -110,7 +110,7 @@ export class Purge {
     const copy = await LevelDatabase.open(newDatabaseFolder(folder));
     try {
       const copied = await this.#copyEvents(copy, 0n, rewrites);
-      await store.exchangeFiles(async () => {
+      await store.swapInPurgedCopy(async () => {
         if (store.rewrites !== rewrites) return null;
         await this.#copyEvents(copy, copied, rewrites);
         await this.#copyMutableEntries(copy);
@@ -150,8 +150,8 @@ export class Purge {
   }
 
   async #copyMutableEntries(copy: LevelDatabase): Promise<void> {
-    const single = [META_KEY, HEAD_KEY].map((key) => ({ gte: key, lte: key }));
-    for (const range of [sideRange('vault'), sideRange('checkpoints'), ...single]) {
+    const singleKeyRanges = [META_KEY, HEAD_KEY].map((key) => ({ gte: key, lte: key }));
+    for (const range of [sideRange('vault'), sideRange('checkpoints'), ...singleKeyRanges]) {
       for await (const entries of this.#store.db.scan(range, SIDE_ENTRIES))
         await copy.write(entries.map(([key, value]) => ({ type: 'put', key, value })));
     }

@@ -54,14 +54,14 @@ export async function redactEvents(
   changes: readonly RedactedContent[],
   meta: RedactionMeta,
 ): Promise<Position | null> {
-  let checked = (await ports.log.head('local')).position;
+  let checkedHead = (await ports.log.head('local')).position;
   const planned = await planRedactions(ports, changes);
   const renamed = await validateRenames(ports, planned);
   let last: Position | null = null;
   for (const group of splitIntoGroups(planned)) {
     const batch = buildRedactionEvents(group, meta);
-    last = await appendIfUnchanged(ports, batch, { checked, renamed });
-    checked = last;
+    last = await appendIfUnchanged(ports, batch, { checked: checkedHead, renamed });
+    checkedHead = last;
     for (const { from, to } of group) for (const stream of [from, to]) renamed.delete(stream);
   }
   return last;
@@ -130,8 +130,8 @@ async function validateRenames(
     return version;
   };
   const names = new Set<string>();
-  const moving = planned.filter(({ from, to }) => from !== to);
-  for (const [from, events] of Map.groupBy(moving, (event) => event.from)) {
+  const renames = planned.filter(({ from, to }) => from !== to);
+  for (const [from, events] of Map.groupBy(renames, (event) => event.from)) {
     const { to, redaction } = events[0]!;
     if (to === '' || events.some((event) => event.to !== to) || names.has(to) || (await streamLength(to)) > 0)
       throw new TypeError(`the stream of event ${redaction.position} needs one new name that is not in use`);
@@ -147,6 +147,7 @@ function splitIntoGroups(planned: readonly PlannedRedaction[]): PlannedRedaction
   const groups: PlannedRedaction[][] = [];
   let rewritten = Number.POSITIVE_INFINITY;
   let recorded = 0;
+  // The events of a renamed stream form one unit; every other event is a unit of its own.
   const units = Map.groupBy(planned, ({ from, to, redaction }) => (from === to ? redaction.position : from));
   for (const unit of units.values()) {
     if (rewritten >= REWRITTEN_BYTES || recorded >= EVENT_BYTES) {
@@ -167,19 +168,19 @@ function buildRedactionEvents(
   group: readonly PlannedRedaction[],
   { actor, atMs }: RedactionMeta,
 ): NewEvent[] {
-  const lists: Redaction[][] = [];
+  const batches: Redaction[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const { redaction } of group) {
     if (bytes >= EVENT_BYTES) {
-      lists.push([]);
+      batches.push([]);
       bytes = 0;
     }
-    lists.at(-1)!.push(redaction);
+    batches.at(-1)!.push(redaction);
     bytes += JSON.stringify(redaction).length;
   }
   // No reason is recorded, because it could name someone and could not be redacted in turn.
   const fields = { stream: REDACTION_STREAM, kind: REDACTION_KIND, schema: 1, atMs, actor, reason: '' };
-  return lists.map((list) => ({ ...fields, id: randomUUID(), payload: encodeRedactions(list) }));
+  return batches.map((list) => ({ ...fields, id: randomUUID(), payload: encodeRedactions(list) }));
 }
 
 /** Appends unless an event after `checked` has invalidated the plan. Returns the batch's last position. */

@@ -16,21 +16,21 @@ export function diffToPieces(before: Uint8Array, after: Uint8Array): Piece[] {
   const target = tokenize(after);
   const pieces: Piece[] = [];
   let text = '';
-  const endText = (): void => {
+  const flushText = (): void => {
     if (text !== '') pieces.push(Buffer.from(text, 'latin1').toString('utf8'));
     text = '';
   };
-  for (let at = 0, next = 0; at < target.length; ) {
-    const { start, count } = source.longestMatch(target, at, next);
+  for (let targetIndex = 0, sourceIndex = 0; targetIndex < target.length; ) {
+    const { start, count } = source.longestMatch(target, targetIndex, sourceIndex);
     const range = source.range(start, count);
-    if (count > 0 && (WORD.test(target[at]!) || range[1] >= PUNCTUATION_RANGE_MIN)) {
-      endText();
+    if (count > 0 && (WORD.test(target[targetIndex]!) || range[1] >= PUNCTUATION_RANGE_MIN)) {
+      flushText();
       pieces.push(range);
-      at += count;
-      next = start + count;
-    } else text += target[at++];
+      targetIndex += count;
+      sourceIndex = start + count;
+    } else text += target[targetIndex++];
   }
-  endText();
+  flushText();
   return pieces;
 }
 
@@ -58,14 +58,22 @@ class Source {
   }
 
   /** Tries the occurrences of `target[at]` from the token `from` on, and then from the beginning. */
-  longestMatch(target: readonly string[], at: number, from: number): { start: number; count: number } {
-    const occurrences = this.#occurrences.get(target[at]!) ?? [];
+  longestMatch(
+    target: readonly string[],
+    targetIndex: number,
+    from: number,
+  ): { start: number; count: number } {
+    const occurrences = this.#occurrences.get(target[targetIndex]!) ?? [];
     const first = lowerBound(occurrences, from);
     let best = { start: 0, count: 0 };
     for (let n = 0; n < Math.min(occurrences.length, CANDIDATES_MAX); n++) {
       const start = occurrences[(first + n) % occurrences.length]!;
       let count = 1;
-      while (at + count < target.length && target[at + count] === this.#tokens[start + count]) count += 1;
+      while (
+        targetIndex + count < target.length &&
+        target[targetIndex + count] === this.#tokens[start + count]
+      )
+        count += 1;
       if (count > best.count) best = { start, count };
     }
     return best;

@@ -51,11 +51,11 @@ function isPiece(piece: Piece): boolean {
   return typeof piece === 'string' || (piece.length === 2 && piece.every(Number.isSafeInteger));
 }
 
-/** The event after the redaction event at position `by` has changed it. */
+/** The event after the redaction event at position `redactedBy` has changed it. */
 export function applyRedaction(
   event: StoredEvent,
   edits: Omit<Redaction, 'position' | 'hash'>,
-  by: Position,
+  redactedBy: Position,
 ): StoredEvent {
   const applyEdits = (field: RedactableField): Buffer => {
     const before = Buffer.from(event[field]);
@@ -71,7 +71,7 @@ export function applyRedaction(
     actor: applyEdits('actor').toString('utf8'),
     reason: applyEdits('reason').toString('utf8'),
     payload: applyEdits('payload'),
-    redacted: by,
+    redacted: redactedBy,
   };
 }
 

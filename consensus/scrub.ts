@@ -64,7 +64,7 @@ async function scrubTables(store: LevelStore, options: ScrubOptions): Promise<vo
 
 async function scrubEvents(store: LevelStore, to: Position, options: ScrubOptions): Promise<void> {
   const redactions = new RedactionCheck('whole-log');
-  let started = performance.now();
+  let startedMs = performance.now();
   for await (const chunk of readVerifiedChunks(store, 1n, to)) {
     for (let offset = 0; offset < chunk.length; offset += PARALLEL_SIGNATURES) {
       const events = chunk.slice(offset, offset + PARALLEL_SIGNATURES);
@@ -76,8 +76,8 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
         if (invalid) throw damagedEventError(invalid.position, invalid.problem);
       }
       await scrubIndexes(store, events);
-      await options.throttle(performance.now() - started);
-      started = performance.now();
+      await options.throttle(performance.now() - startedMs);
+      startedMs = performance.now();
     }
   }
   // Redactions that were recorded after the scrub began are checked by the next one.
@@ -107,13 +107,13 @@ async function scrubSideEntries(store: LevelStore, space: SideSpace, options: Sc
   });
   let digest: Uint8Array = EMPTY_STATE[space];
   for (const chunk of chunks) {
-    const started = performance.now();
+    const startedMs = performance.now();
     for (const [key, stored] of chunk) {
       const value = decodeSideEntry(key, stored);
       digest = xorDigest(digest, storedChecksum(stored));
       if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
     }
-    await options.throttle(performance.now() - started);
+    await options.throttle(performance.now() - startedMs);
   }
   if (Buffer.compare(digest, expected) !== 0) {
     throw new LogError('log-damaged', `the contents of the ${space} do not match what was written`);

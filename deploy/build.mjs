@@ -79,14 +79,14 @@ const BUNDLED_PACKAGES = [
   'csv-parse',
   'htmlparser2',
 ];
-const packages = Object.keys({ ...dependencies, ...optionalDependencies })
+const externalPackages = Object.keys({ ...dependencies, ...optionalDependencies })
   .filter((name) => !BUNDLED_PACKAGES.includes(name))
   .map((name) => new RegExp(`^${name}(/|$)`));
 const bundle = await rolldown({
   cwd: ROOT,
   input: { main: 'node/built-main.ts' },
   platform: 'node',
-  external: packages,
+  external: externalPackages,
   plugins: [resolveFromDist, lazyBuiltIns, asciiComments],
 });
 rmSync(join(ROOT, 'dist'), { recursive: true, force: true });

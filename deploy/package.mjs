@@ -4,8 +4,8 @@
  * In the latter case npm has just installed the dependencies, and a nested `npm ci` would remove them while they are in
  * use.
  */
-import { ensureInstalled, ensurePageBuilt, ensureProgramBuilt } from './prepare.mjs';
+import { ensureAdminUiBuilt, ensureInstalled, ensureProgramBuilt } from './prepare.mjs';
 
 if (!['install', 'ci'].includes(process.env.npm_command)) ensureInstalled({ withTools: true });
-ensurePageBuilt();
+ensureAdminUiBuilt();
 ensureProgramBuilt();

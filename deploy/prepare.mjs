@@ -29,7 +29,7 @@ function hashPaths(paths) {
   return hash.digest('hex');
 }
 
-function stampIs(name, value) {
+function stampMatches(name, value) {
   const file = join(STAMPS, name);
   return existsSync(file) && readFileSync(file, 'utf8') === value;
 }
@@ -38,13 +38,23 @@ function stampIs(name, value) {
  * Runs a step and writes its stamp, under a lock: after an upgrade, units that start together would otherwise all run
  * it in the same folder. A process that had to wait finds the stamp and the output file, and skips the step.
  */
-const ONCE = `stamp=$0 value=$1 made=$2; shift 2
-[ -e "$made" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$value" ] && exit
+const RUN_ONCE_SCRIPT = `stamp=$0 value=$1 output=$2; shift 2
+[ -e "$output" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$value" ] && exit
 : >"$stamp"; "$@" && printf %s "$value" >"$stamp"`;
 
 function runOnce(name, value, output, [command, ...args], description) {
   mkdirSync(STAMPS, { recursive: true });
-  const once = [join(STAMPS, 'lock'), 'sh', '-c', ONCE, join(STAMPS, name), value, output, command, ...args];
+  const once = [
+    join(STAMPS, 'lock'),
+    'sh',
+    '-c',
+    RUN_ONCE_SCRIPT,
+    join(STAMPS, name),
+    value,
+    output,
+    command,
+    ...args,
+  ];
   // Standard output belongs to the command that follows, which may print JSON.
   const result = spawnSync('flock', once, { cwd: ROOT, stdio: ['ignore', 2, 2] });
   if (result.status !== 0) {
@@ -61,7 +71,7 @@ export function ensureInstalled({ withTools: wantsTools }) {
   const lock = hashPaths(['package-lock.json', 'package.json', 'admin-ui/package.json']);
   const withTools = wantsTools || existsSync(join(STAMPS, 'installed-all'));
   const stamp = withTools ? 'installed-all' : 'installed';
-  if (existsSync(join(ROOT, 'node_modules')) && stampIs(stamp, lock)) return;
+  if (existsSync(join(ROOT, 'node_modules')) && stampMatches(stamp, lock)) return;
   console.error(withTools ? 'Installing packages and test tools …' : 'Installing packages …');
   // npm checks "engines" against the Node that runs npm, but the product runs on the Node 24 installed here.
   const install = ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
@@ -69,13 +79,13 @@ export function ensureInstalled({ withTools: wantsTools }) {
 }
 
 /** Builds the admin UI, which includes the manual, if its sources have changed. */
-export function ensurePageBuilt() {
+export function ensureAdminUiBuilt() {
   const ui = ['index.html', 'package.json', 'vite.config.ts', 'plugins', 'src', 'public'].map((p) =>
     join('admin-ui', p),
   );
   const manual = ['docs', ...readdirSync(ROOT).filter((name) => name.endsWith('.md'))];
   const sources = hashPaths([...ui, ...manual, 'locales', 'package-lock.json']);
-  if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
+  if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampMatches('page', sources)) return;
   console.error('Building the admin UI …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];
   runOnce('page', sources, 'admin-ui/dist/index.html', build, 'The admin UI build');
@@ -84,7 +94,7 @@ export function ensurePageBuilt() {
 /** Bundles the program into `dist/` if its sources have changed. */
 export function ensureProgramBuilt() {
   const sources = hashPaths([...SOURCES, 'deploy/build.mjs', 'package-lock.json']);
-  if (existsSync(join(ROOT, 'dist/main.js')) && stampIs('program', sources)) return;
+  if (existsSync(join(ROOT, 'dist/main.js')) && stampMatches('program', sources)) return;
   runOnce('program', sources, 'dist/main.js', [node24(), 'deploy/build.mjs'], 'The program build');
 }
 

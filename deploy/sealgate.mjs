@@ -22,9 +22,9 @@ function startsDemoPair() {
 
 async function prepare() {
   if (!existsSync(source)) return { main: join(ROOT, 'dist/main.js'), env: process.env };
-  const { compileCache, ensureInstalled, ensurePageBuilt } = await import('./prepare.mjs');
+  const { compileCache, ensureInstalled, ensureAdminUiBuilt } = await import('./prepare.mjs');
   ensureInstalled({ withTools: false });
-  if (args[0] === 'start' || startsDemoPair()) ensurePageBuilt();
+  if (args[0] === 'start' || startsDemoPair()) ensureAdminUiBuilt();
   return { main: source, env: { NODE_COMPILE_CACHE: compileCache(), ...process.env } };
 }
 

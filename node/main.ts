@@ -13,7 +13,7 @@
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { LoadProcess } from '#node/host/supervisor/run-process.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { isSupervised, isUnit } from '#node/platform/runtime/started-by.ts';
+import { isStartedAsService, isSupervised } from '#node/platform/runtime/started-by.ts';
 
 /** Each process loads only its own code, so `receive` cannot be tricked into using code that it never imports. */
 const PROCESSES: Record<ProcessName, LoadProcess> = {
@@ -49,7 +49,7 @@ function parseProcessArgs([command = '', ...rest]: readonly string[]): {
   if (!isProcess(command)) return null;
   const hasNoSubcommand = (rest[0] ?? '-').startsWith('-') && !rest.includes('--json');
   const isCommand =
-    (['keys', 'hsm'].includes(command) && !(hasNoSubcommand && (isSupervised() || isUnit()))) ||
+    (['keys', 'hsm'].includes(command) && !(hasNoSubcommand && (isSupervised() || isStartedAsService()))) ||
     (command === 'webmail' && !hasNoSubcommand);
   return isCommand ? null : { name: command, args: rest };
 }

@@ -1,4 +1,4 @@
-/** Four-eyes approval requests with their decisions, and the actions that require approval (`demandedFor`). */
+/** Four-eyes approval requests with their decisions, and the actions that require approval. */
 
 import {
   type Approval,
@@ -19,7 +19,7 @@ import {
 } from '#domain/admin/approvals/approval-policy.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Projection, type RecordedEvent, replaceMapContents, streamId } from './recorded-event.ts';
 
 export type KnownApproval = Exclude<Approval, { status: 'absent' }> & {
   /** The organisation that the requester was restricted to when the request was made, if any. */
@@ -43,8 +43,9 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   readonly #getOrganisation: (actor: string) => string | null;
   readonly #getRights: (actor: string) => readonly string[];
   readonly #approvals = new Map<string, KnownApproval>();
-  policy: ApprovalPolicy = approvalPolicyDecider.zero;
+  policy: ApprovalPolicy = approvalPolicyDecider.initialState;
 
+  /** The configurable actions that currently require approval. */
   get demandedFor(): readonly ConfigurableAction[] {
     return requiredActions(this.policy);
   }
@@ -70,34 +71,34 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
     const id = streamId(event, 'approval');
     if (id === null) return;
     const before = this.#approvals.get(id);
-    const change = decodeEvent<ApprovalEvent>(approvalDecider, event);
-    const after = approvalDecider.evolve(before ?? approvalDecider.zero, change);
+    const approvalEvent = decodeEvent<ApprovalEvent>(approvalDecider, event);
+    const after = approvalDecider.evolve(before ?? approvalDecider.initialState, approvalEvent);
     if (after.status === 'absent') return;
     const { actor: by, atMs, reason } = event;
-    if (change.type === 'ApprovalUseUndone' && !before?.decision) {
+    if (approvalEvent.type === 'ApprovalUseUndone' && !before?.decision) {
       this.#approvals.delete(id);
       return;
     }
-    const isDecision = change.type === 'ApprovalGiven' || change.type === 'ApprovalDeclined';
+    const isDecision = approvalEvent.type === 'ApprovalGiven' || approvalEvent.type === 'ApprovalDeclined';
     this.#approvals.set(id, {
       ...after,
-      organisation: before ? before.organisation : this.#getOrganisation(after.facts.by),
+      organisation: before ? before.organisation : this.#getOrganisation(after.details.by),
       reason: before?.reason ?? reason,
       decision: isDecision ? { by, atMs, reason } : (before?.decision ?? null),
       ...(after.status === 'used' && { usedAtMs: atMs }),
-      ...(change.type === 'ApprovalUseUndone' && { usedAtMs: 0 }),
-      ...(change.type === 'ApprovalGiven' && { approverRights: this.#getRights(by) }),
+      ...(approvalEvent.type === 'ApprovalUseUndone' && { usedAtMs: 0 }),
+      ...(approvalEvent.type === 'ApprovalGiven' && { approverRights: this.#getRights(by) }),
     });
-    if (change.type === 'ApprovalUseUndone') this.#expireUnauthorised(atMs);
+    if (approvalEvent.type === 'ApprovalUseUndone') this.#expireUnauthorised(atMs);
   }
 
   /** An unused approval expires when its approver is disabled or loses a right. */
   #expireUnauthorised(atMs: number): void {
-    for (const approval of this.open(atMs)) {
-      const { facts, decision, approverRights = [] } = approval;
+    for (const approval of this.listOpen(atMs)) {
+      const { details, decision, approverRights = [] } = approval;
       const rights = decision ? this.#getRights(decision.by) : [];
       if (approverRights.some((right) => !rights.includes(right)))
-        this.#approvals.set(facts.approvalId, { ...approval, facts: { ...facts, until: atMs } });
+        this.#approvals.set(details.approvalId, { ...approval, details: { ...details, until: atMs } });
     }
   }
 
@@ -106,7 +107,7 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   }
 
   restore(saved: SavedApprovals): void {
-    refill(this.#approvals, saved.all);
+    replaceMapContents(this.#approvals, saved.all);
     this.policy = saved.policy;
   }
 
@@ -117,7 +118,7 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   }
 
   /** The requests that can still be approved or used. */
-  open(atMs: number): KnownApproval[] {
+  listOpen(atMs: number): KnownApproval[] {
     return [...this.#approvals.values()].filter((approval) => isOpen(approval, atMs));
   }
 

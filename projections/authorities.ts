@@ -64,14 +64,14 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
     for (const anchor of this.#anchors.byId.values()) if (anchor.status === 'trusted') yield anchor;
   }
 
-  anchor(sha256: string): KnownAnchor | null {
+  findAnchor(sha256: string): KnownAnchor | null {
     const anchor = this.#anchors.byId.get(sha256);
     return anchor && anchor.status !== 'absent' ? anchor : null;
   }
 }
 
 function toLinkedList(entries: readonly RevokedSerial[]): RevokedList {
-  return entries.reduceRight<RevokedList>((before, line) => ({ line, before }), null);
+  return entries.reduceRight<RevokedList>((previous, entry) => ({ entry, previous }), null);
 }
 
 // Warnings about our own CAs: a CRL that expires soon, a CRL that lacks revocations because the key is offline, and a
@@ -92,10 +92,10 @@ export function listCaWarnings(
   nowMs: number,
 ): CaWarning[] {
   const unexpired = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
-  const newest = new Set(new Map(unexpired.map((ca) => [ca.facts.purpose, ca])).values());
+  const newestByPurpose = new Set(new Map(unexpired.map((ca) => [ca.facts.purpose, ca])).values());
   return unexpired.flatMap((ca) => [
     ...crlWarnings(ca, nowMs),
-    ...(newest.has(ca) ? expiryWarnings(ca, nowMs) : []),
+    ...(newestByPurpose.has(ca) ? expiryWarnings(ca, nowMs) : []),
   ]);
 }
 

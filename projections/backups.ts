@@ -5,7 +5,12 @@ import {
   backupPlanDecider,
   type PlannedBackups,
 } from '#domain/admin/backup/backup-plan.ts';
-import { BACKUP_STREAMS, type BackupRun, backupDecider, hasPassed } from '#domain/admin/backup/backup-run.ts';
+import {
+  BACKUP_STREAMS,
+  type BackupRun,
+  backupDecider,
+  hasPassedRestoreTest,
+} from '#domain/admin/backup/backup-run.ts';
 import { evolve, StateProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -36,9 +41,9 @@ export class BackupsProjection extends StateProjection<BackupsState> {
     if (!run) return;
     if (index >= 0) this.state = { planned, runs: runs.with(index, { ...run, name }) };
     else {
-      const tested = this.lastTested(run.gateway);
-      const dropped = this.listByGateway(run.gateway).slice(RUNS_MAX - 1);
-      const retained = runs.filter((item) => item === tested || !dropped.includes(item));
+      const lastTested = this.findLastTested(run.gateway);
+      const excessRuns = this.listByGateway(run.gateway).slice(RUNS_MAX - 1);
+      const retained = runs.filter((item) => item === lastTested || !excessRuns.includes(item));
       this.state = { planned, runs: [{ ...run, name }, ...retained] };
     }
   }
@@ -57,7 +62,7 @@ export class BackupsProjection extends StateProjection<BackupsState> {
   }
 
   /** The newest backup that has been restored successfully. */
-  lastTested(gateway: string): NamedRun | null {
-    return this.listByGateway(gateway).find(hasPassed) ?? null;
+  findLastTested(gateway: string): NamedRun | null {
+    return this.listByGateway(gateway).find(hasPassedRestoreTest) ?? null;
   }
 }

@@ -24,23 +24,23 @@ class PackedStrings {
   #used = 0;
 
   /** Returns the row's offset. */
-  add(fingerprints: readonly string[], others: readonly string[]): number {
+  add(fingerprints: readonly string[], otherStrings: readonly string[]): number {
     const fingerprintText = fingerprints.join('');
-    const otherText = others.join('');
+    const otherText = otherStrings.join('');
     const isHex = fingerprints.every((item) => HEX.test(item));
     const fingerprintBytes = isHex ? fingerprintText.length / 2 : Buffer.byteLength(fingerprintText);
     const otherBytes = Buffer.byteLength(otherText);
-    const lengths = [...fingerprints, ...others].map((text) => text.length);
-    const numbers = [lengths.length, fingerprintBytes * 2 + Number(isHex), otherBytes, ...lengths];
+    const lengths = [...fingerprints, ...otherStrings].map((text) => text.length);
+    const header = [lengths.length, fingerprintBytes * 2 + Number(isHex), otherBytes, ...lengths];
     const offset = this.#used;
-    this.#used += numbers.length * NUMBER_BYTES + fingerprintBytes + otherBytes;
+    this.#used += header.length * NUMBER_BYTES + fingerprintBytes + otherBytes;
     if (this.#used > this.#bytes.length) {
       const grown = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
       grown.set(this.#bytes);
       this.#bytes = grown;
     }
     let position = offset;
-    for (const number of numbers) position = this.#bytes.writeUIntLE(number, position, NUMBER_BYTES);
+    for (const number of header) position = this.#bytes.writeUIntLE(number, position, NUMBER_BYTES);
     position += this.#bytes.write(fingerprintText, position, isHex ? 'hex' : 'utf8');
     this.#bytes.write(otherText, position);
     return offset;
@@ -48,17 +48,17 @@ class PackedStrings {
 
   /** The row's fingerprints, followed by its other strings. */
   at(offset: number): string[] {
-    const count = this.#number(offset, 0);
-    const fingerprintHeader = this.#number(offset, 1);
-    const from = offset + (3 + count) * NUMBER_BYTES;
-    const middle = from + (fingerprintHeader >> 1);
-    const all =
-      this.#bytes.toString(fingerprintHeader & 1 ? 'hex' : 'utf8', from, middle) +
-      this.#bytes.toString('utf8', middle, middle + this.#number(offset, 2));
+    const count = this.#readNumber(offset, 0);
+    const fingerprintHeader = this.#readNumber(offset, 1);
+    const fingerprintsStart = offset + (3 + count) * NUMBER_BYTES;
+    const othersStart = fingerprintsStart + (fingerprintHeader >> 1);
+    const joined =
+      this.#bytes.toString(fingerprintHeader & 1 ? 'hex' : 'utf8', fingerprintsStart, othersStart) +
+      this.#bytes.toString('utf8', othersStart, othersStart + this.#readNumber(offset, 2));
     const texts: string[] = [];
     for (let index = 0, begin = 0; index < count; index++) {
-      const end = begin + this.#number(offset, 3 + index);
-      texts.push(all.slice(begin, end));
+      const end = begin + this.#readNumber(offset, 3 + index);
+      texts.push(joined.slice(begin, end));
       begin = end;
     }
     return texts;
@@ -74,7 +74,7 @@ class PackedStrings {
     this.#used = saved.length;
   }
 
-  #number(offset: number, index: number): number {
+  #readNumber(offset: number, index: number): number {
     const position = offset + index * NUMBER_BYTES;
     return this.#bytes[position]! | (this.#bytes[position + 1]! << 8) | (this.#bytes[position + 2]! << 16);
   }
@@ -101,9 +101,9 @@ export interface SavedTable {
   readonly names: Uint8Array;
   readonly numbers: Float64Array;
   /** The distinct combinations of shared fields. */
-  readonly kinds: readonly SharedFields[];
+  readonly sharedFields: readonly SharedFields[];
   /** The sparse fields, by row. */
-  readonly rare: ReadonlyMap<number, SparseFields>;
+  readonly sparseFields: ReadonlyMap<number, SparseFields>;
 }
 
 const ROWS_MIN = 256;
@@ -115,7 +115,7 @@ const OFFSETS = {
   notAfter: 3,
   names: 4,
   text: 5,
-  kind: 6,
+  sharedFields: 6,
 } as const;
 const NUMBERS_PER_ROW = 7;
 
@@ -133,7 +133,7 @@ export class CertificateTable {
     this.#texts = texts;
   }
 
-  useTexts(texts: TextStore): void {
+  setTextStore(texts: TextStore): void {
     this.#texts = texts;
   }
 
@@ -165,14 +165,14 @@ export class CertificateTable {
   update(row: number, certificate: CertificateRow): void {
     this.#set(row, 'firstPosition', Number(certificate.firstPosition));
     this.#set(row, 'trustSince', certificate.trustSince);
-    this.#set(row, 'kind', this.#internSharedFields(certificate));
+    this.#set(row, 'sharedFields', this.#internSharedFields(certificate));
     const { revocation } = certificate;
     if (revocation !== null)
       this.#sparseFields.set(row, { ...(this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS), revocation });
   }
 
   at(row: number): CertificateRow {
-    const { issuer, usages, ...shared } = this.#sharedFields[this.#get(row, 'kind')]!;
+    const { issuer, usages, ...shared } = this.#sharedFields[this.#get(row, 'sharedFields')]!;
     const { revocation, keyId, der } = this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS;
     const names = this.#names.at(this.#get(row, 'names'));
     const [sha256, publicKeySha256, serial, subject] = names as [string, string, string, string];
@@ -201,19 +201,24 @@ export class CertificateTable {
   /** Excludes the certificates' DER, which is in the text store. */
   save(): SavedTable {
     const numbers = this.#numbers.subarray(0, this.#size * NUMBERS_PER_ROW);
-    return { names: this.#names.save(), numbers, kinds: this.#sharedFields, rare: this.#sparseFields };
+    return {
+      names: this.#names.save(),
+      numbers,
+      sharedFields: this.#sharedFields,
+      sparseFields: this.#sparseFields,
+    };
   }
 
-  restore({ names, numbers, kinds, rare }: SavedTable): void {
+  restore({ names, numbers, sharedFields, sparseFields }: SavedTable): void {
     this.#names.restore(names);
     this.#numbers = new Float64Array(Math.max(numbers.length, NUMBERS_PER_ROW * ROWS_MIN));
     this.#numbers.set(numbers);
     this.#size = numbers.length / NUMBERS_PER_ROW;
-    this.#sharedFields = [...kinds];
+    this.#sharedFields = [...sharedFields];
     this.#sharedFieldIndexes.clear();
-    for (const [index, shared] of kinds.entries())
+    for (const [index, shared] of sharedFields.entries())
       this.#sharedFieldIndexes.set(JSON.stringify(shared), index);
-    this.#sparseFields = new Map(rare);
+    this.#sparseFields = new Map(sparseFields);
   }
 
   #get(row: number, field: keyof typeof OFFSETS): number {

@@ -18,7 +18,7 @@ interface SavedCertificates {
   readonly all: SavedTable;
   readonly indexes: readonly SavedIndex[];
   readonly authorities: ReadonlySet<number>;
-  readonly contested: ReadonlySet<string>;
+  readonly conflictingAddresses: ReadonlySet<string>;
   readonly erased: ReadonlySet<number>;
 }
 
@@ -37,7 +37,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #indexes = [this.#byFingerprint, this.#byKey, this.#byAddress];
   #authorities = new Set<number>();
   /** The lower-case addresses that have certificates with different keys. */
-  #contested = new Set<string>();
+  #conflictingAddresses = new Set<string>();
   /** Rows hidden from every list and search. */
   #erased = new Set<number>();
   /** Increases with every event about a CA certificate, to invalidate data derived from paths. */
@@ -50,8 +50,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   /** Call before restoring rows that refer to another store. */
-  useTexts(texts: TextStore): void {
-    this.#table.useTexts(texts);
+  setTextStore(texts: TextStore): void {
+    this.#table.setTextStore(texts);
   }
 
   apply(event: RecordedEvent): void {
@@ -65,21 +65,21 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       this.#authorityCache = null;
       return;
     }
-    const after = certificateDecider.evolve(before ?? certificateDecider.zero, change);
+    const after = certificateDecider.evolve(before ?? certificateDecider.initialState, change);
     if (after.status === 'absent') return;
     if (after.facts.usages.includes('ca')) {
       this.authoritiesRevision += 1;
       this.#authorityCache = null;
     }
-    const arrival = { firstPosition: event.position, importedBy: event.actor };
+    const importDetails = { firstPosition: event.position, importedBy: event.actor };
     if (row !== null && before) {
       // A certificate's contents never change. One previously known only from a directory ranks after those already
       // received.
       const isReimport = change.type === 'CertificateImported' && isOnlyInDirectory(before);
-      const { firstPosition, importedBy } = isReimport ? arrival : before;
+      const { firstPosition, importedBy } = isReimport ? importDetails : before;
       this.#table.update(row, { ...after, facts: before.facts, firstPosition, importedBy });
     } else {
-      const certificate = { ...after, ...arrival };
+      const certificate = { ...after, ...importDetails };
       this.#addToIndexes(this.#table.add(certificate), certificate);
     }
   }
@@ -101,9 +101,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       const matches = (other: number): boolean =>
         !this.#erased.has(other) && hasAddress(this.#table.at(other), address);
       const last = this.#byAddress.findLast(address, matches);
-      if (last === null) this.#contested.delete(address);
-      else if (this.#table.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
-      if (origin === 'changed-key') this.#contested.add(address); // The other key may be an OpenPGP key.
+      if (last === null) this.#conflictingAddresses.delete(address);
+      else if (this.#table.at(last).facts.publicKeySha256 !== publicKeySha256)
+        this.#conflictingAddresses.add(address);
+      if (origin === 'changed-key') this.#conflictingAddresses.add(address); // The other key may be an OpenPGP key.
       this.#byAddress.add(address, row);
     }
   }
@@ -113,17 +114,17 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       all: this.#table.save(),
       indexes: this.#indexes.map((index) => index.save()),
       authorities: this.#authorities,
-      contested: this.#contested,
+      conflictingAddresses: this.#conflictingAddresses,
       erased: this.#erased,
     };
   }
 
-  restore({ all, indexes, authorities, contested, erased }: SavedCertificates): void {
+  restore({ all, indexes, authorities, conflictingAddresses, erased }: SavedCertificates): void {
     this.#table.restore(all);
     for (const [position, index] of this.#indexes.entries()) index.restore(indexes[position]!);
     this.#authorities = new Set(authorities);
     this.#authorityCache = null;
-    this.#contested = new Set(contested);
+    this.#conflictingAddresses = new Set(conflictingAddresses);
     this.#erased = new Set(erased);
   }
 
@@ -185,8 +186,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   /** The lower-case addresses for which several public keys are known. */
-  contestedAddresses(): ReadonlySet<string> {
-    return this.#contested;
+  listConflictingAddresses(): ReadonlySet<string> {
+    return this.#conflictingAddresses;
   }
 
   *all(): Iterable<KnownCertificate> {

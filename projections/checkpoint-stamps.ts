@@ -16,8 +16,8 @@ interface SavedStamps {
 }
 
 export class CheckpointStampsProjection implements Projection<SavedStamps> {
-  everyMinutes = stampIntervalSetting.zero;
-  stamps = stampsDecider.zero;
+  everyMinutes = stampIntervalSetting.initialState;
+  stamps = stampsDecider.initialState;
   /** Position of the last event that is not about a stamp itself. */
   #lastChange = 0n;
 

@@ -34,7 +34,7 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
 
   get(name: string): NamedCloudServer | null {
     const server = this.rows.get(name);
-    return server?.status === 'here' ? { ...server, name } : null;
+    return server?.status === 'active' ? { ...server, name } : null;
   }
 
   /** Sorted by name. */
@@ -53,9 +53,11 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
   }
 
   #indexDomains(): void {
-    const returning = this.all().filter(({ returns }) => returns);
+    const serversWithReturnRoute = this.all().filter(({ returns }) => returns);
     this.#serverByDomain = new Map(
-      returning.flatMap(({ name, settings }) => settings.domains.map((domain) => [domain, name] as const)),
+      serversWithReturnRoute.flatMap(({ name, settings }) =>
+        settings.domains.map((domain) => [domain, name] as const),
+      ),
     );
   }
 }

@@ -11,28 +11,28 @@ import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 interface SavedContact {
   readonly settings: ContactSettings;
-  readonly wasEverOpen: boolean;
+  readonly wasEverEnabled: boolean;
   readonly links: ReadonlyMap<string, UploadLink>;
 }
 
 export class ContactProjection implements Projection<SavedContact> {
   readonly #links = new CategoryProjection(UPLOAD_LINK, uploadLinkDecider);
-  settings: ContactSettings = contactSetting.zero;
+  settings: ContactSettings = contactSetting.initialState;
   /** Whether visitors have ever been able to send a message. */
-  wasEverOpen = false;
+  wasEverEnabled = false;
 
   apply(event: RecordedEvent): void {
     if (event.stream === contactSetting.stream) this.settings = evolve(contactSetting, this.settings, event);
     else this.#links.apply(event);
-    this.wasEverOpen ||= this.settings.uploadLinks || this.settings.mailboxes.length > 0;
+    this.wasEverEnabled ||= this.settings.uploadLinks || this.settings.mailboxes.length > 0;
   }
 
   save(): SavedContact {
-    return { settings: this.settings, wasEverOpen: this.wasEverOpen, links: this.#links.byId };
+    return { settings: this.settings, wasEverEnabled: this.wasEverEnabled, links: this.#links.byId };
   }
 
-  restore({ settings, wasEverOpen, links }: SavedContact): void {
-    this.wasEverOpen = wasEverOpen;
+  restore({ settings, wasEverEnabled, links }: SavedContact): void {
+    this.wasEverEnabled = wasEverEnabled;
     this.settings = settings;
     this.#links.restore(links);
   }

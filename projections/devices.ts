@@ -14,7 +14,7 @@ export class DevicesProjection extends CategoryProjection<Device> {
 
   get(name: string): NamedDevice | null {
     const device = this.rows.get(name);
-    return device?.status === 'here' ? { ...device, name } : null;
+    return device?.status === 'active' ? { ...device, name } : null;
   }
 
   /** Sorted by name. */

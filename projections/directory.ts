@@ -16,11 +16,11 @@ import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 /** The last holder of an address in a connected directory, even if no entry has the address any more. */
-export interface Holder {
+export interface AddressHolder {
   /** `idKey` values. There are several if entries share their primary address. */
   readonly ids: readonly string[];
   /** When the address was taken over from someone else, or 0. */
-  readonly takenAtMs: number;
+  readonly reassignedAtMs: number;
 }
 
 const entryAddresses = ({ name, also }: ListEntry): string[] =>
@@ -28,20 +28,21 @@ const entryAddresses = ({ name, also }: ListEntry): string[] =>
 
 /** `holders` is keyed by the address's `entryKey`. `before` is the entry being replaced. */
 function recordHolder(
-  holders: Map<string, Holder>,
+  holders: Map<string, AddressHolder>,
   entry: ListEntry,
   before: ListEntry | undefined,
   atMs: number,
 ): void {
   const ids = listEntryIds(entry);
   if (ids.length === 0) return;
-  const isSame = (others: readonly string[]): boolean => others.some((id) => ids.includes(id));
-  const previousAddresses = before && isSame(listEntryIds(before)) ? entryAddresses(before) : [];
+  const isSameAccount = (otherIds: readonly string[]): boolean => otherIds.some((id) => ids.includes(id));
+  const previousAddresses = before && isSameAccount(listEntryIds(before)) ? entryAddresses(before) : [];
   for (const address of entryAddresses(entry)) {
     const existing = holders.get(address);
-    if (!existing || isSame(existing.ids)) holders.set(address, { ids, takenAtMs: existing?.takenAtMs ?? 0 });
+    if (!existing || isSameAccount(existing.ids))
+      holders.set(address, { ids, reassignedAtMs: existing?.reassignedAtMs ?? 0 });
     // An address shared by several users does not change hands whenever one of them is updated.
-    else if (!previousAddresses.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
+    else if (!previousAddresses.includes(address)) holders.set(address, { ids, reassignedAtMs: atMs });
   }
 }
 
@@ -63,7 +64,7 @@ class KeysByName {
 }
 
 /** Id → the addresses whose last and only holder was that account. */
-function indexAddressesById(holderMaps: readonly ReadonlyMap<string, Holder>[]): KeysByName {
+function indexAddressesById(holderMaps: readonly ReadonlyMap<string, AddressHolder>[]): KeysByName {
   const found = new KeysByName();
   for (const holders of holderMaps) {
     for (const [address, { ids }] of holders) {
@@ -83,7 +84,7 @@ export interface ImportedList {
   /** Keyed by the `entryKey` of their names. */
   readonly entries: Map<string, ListEntry>;
   /** The holder of every address that a connected directory has ever supplied, keyed by `entryKey`. */
-  readonly holders: Map<string, Holder>;
+  readonly holders: Map<string, AddressHolder>;
   /** The time of the last import. */
   readonly atMs: number;
   readonly by: string;
@@ -94,7 +95,7 @@ export interface ImportedList {
 /** An index over all lists, rebuilt on first use after a change. */
 interface Index {
   /** Alias (address, distinguished name or account) → keys of the entries that have it. */
-  readonly also: KeysByName;
+  readonly byAlias: KeysByName;
   /** `idKey` → current and former addresses. */
   readonly byAccountId: KeysByName;
 }
@@ -110,9 +111,9 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     if (id === null) return;
     const before = this.rows.get(id);
     const change = decodeEvent<UserListEvent>(userListDecider, event);
-    const state = userListDecider.evolve(before?.state ?? userListDecider.zero, change);
+    const state = userListDecider.evolve(before?.state ?? userListDecider.initialState, change);
     const entries = before?.entries ?? new Map<string, ListEntry>();
-    const holders = before?.holders ?? new Map<string, Holder>();
+    const holders = before?.holders ?? new Map<string, AddressHolder>();
     let name = before?.name ?? id;
     if (change.type === 'PeopleListRemoved') {
       entries.clear();
@@ -167,16 +168,16 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     return findGroupPaths(this.#lookUp(addresses).groups, this.#getParentGroups);
   }
 
-  /** The lists that have data about this user, each with that data as `person`. */
+  /** The lists that have data about this user, each with that data. */
   findListsContaining(
     addresses: readonly string[],
-  ): { readonly list: ImportedList; readonly person: UserFacts }[] {
+  ): { readonly list: ImportedList; readonly userFacts: UserFacts }[] {
     const { keys } = this.#lookUp(addresses);
     return this.lists().flatMap((list) => {
       const entries = keys.flatMap((key) => list.entries.get(key) ?? []);
       if (entries.length === 0) return [];
       const groups = [...new Set(entries.flatMap((entry) => entry.groups))].sort();
-      return [{ list, person: { attributes: mergeAttributes(entries), groups } }];
+      return [{ list, userFacts: { attributes: mergeAttributes(entries), groups } }];
     });
   }
 
@@ -188,12 +189,14 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     readonly entries: readonly ListEntry[];
     readonly groups: readonly string[];
   } {
-    const { also } = this.#getIndex();
+    const { byAlias } = this.#getIndex();
     const groups = this.#groupNames();
-    const named = addresses
+    const matchingKeys = addresses
       .map(entryKey)
-      .flatMap((key) => [key, ...also.get(key), ...this.#findRenamedEntries(key)]);
-    const keys = [...new Set([...named, ...named.flatMap((key) => this.#findFormerNames(key))])];
+      .flatMap((key) => [key, ...byAlias.get(key), ...this.#findRenamedEntries(key)]);
+    const keys = [
+      ...new Set([...matchingKeys, ...matchingKeys.flatMap((key) => this.#findFormerNames(key))]),
+    ];
     const entries = keys.flatMap((key) => this.#findEntries(key, lists));
     // A group with its own address can be a recipient, like a user.
     const ownGroups = keys.flatMap((key) => groups.get(key) ?? []);
@@ -210,7 +213,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     return ids.flatMap((id) => this.findUsersByName(id));
   }
 
-  #findHolders(address: string): Holder[] {
+  #findHolders(address: string): AddressHolder[] {
     return [...this.rows.values()].flatMap(({ holders }) => holders.get(address) ?? []);
   }
 
@@ -230,8 +233,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
 
   /** This user's other addresses that appear in group lists, each of which was the primary one when its list was imported. */
   #findFormerNames(key: string): string[] {
-    const others = this.#findEntries(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
-    return others.filter(
+    const otherAddresses = this.#findEntries(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
+    return otherAddresses.filter(
       (item) =>
         this.#findEntries(item).some((entry) => !isGroupAddress(entry)) &&
         this.findPrimaryAddress(item) === key,
@@ -242,9 +245,9 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   findEntryName(address: string): string | null {
     const key = entryKey(address);
     const direct = this.#findEntries(key).find((entry) => !isGroupAddress(entry))?.name;
-    const [only, second] = this.#getIndex().also.get(key);
-    const isUnique = only !== undefined && second === undefined;
-    return direct ?? (isUnique ? (this.#findEntries(only)[0]?.name ?? null) : null);
+    const [firstKey, second] = this.#getIndex().byAlias.get(key);
+    const isUnique = firstKey !== undefined && second === undefined;
+    return direct ?? (isUnique ? (this.#findEntries(firstKey)[0]?.name ?? null) : null);
   }
 
   /** The display name of the one user who has this address. */
@@ -255,7 +258,7 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
 
   /** The primary addresses of all users who have this alias. */
   findUsersByName(key: string): readonly string[] {
-    return this.#getIndex().also.get(entryKey(key));
+    return this.#getIndex().byAlias.get(entryKey(key));
   }
 
   /** The primary address of the one user who has this address. Group lists are ignored, since they may still have a former one. */
@@ -263,8 +266,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const key = entryKey(address);
     for (const { state, entries } of this.rows.values())
       if (state.kind === 'people' && entries.has(key)) return key;
-    const [only = null, second] = this.#getIndex().also.get(key);
-    return second === undefined ? only : null;
+    const [firstKey = null, second] = this.#getIndex().byAlias.get(key);
+    return second === undefined ? firstKey : null;
   }
 
   /** All email addresses of the user with this address, or just the address if it identifies no single user. */
@@ -278,25 +281,25 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
    * The addresses of the same account, even a deleted one. Former addresses are included only if nobody else has had
    * them since.
    */
-  listAccountAddresses(address: string): { readonly present: string[]; readonly former: string[] } {
+  listAccountAddresses(address: string): { readonly current: string[]; readonly former: string[] } {
     const key = entryKey(address);
     const isFormer = (item: string): boolean =>
       this.#findHolders(item).length === 1 && !this.#isAssigned(item, () => true);
     const [id, second] = this.#findHolders(key).flatMap(({ ids }) => ids);
-    if (id === undefined || second !== undefined) return { present: [], former: [] };
+    if (id === undefined || second !== undefined) return { current: [], former: [] };
     const [name] = this.findUsersByName(id);
-    if (!isFormer(key) && this.findPrimaryAddress(key) !== name) return { present: [], former: [] };
+    if (!isFormer(key) && this.findPrimaryAddress(key) !== name) return { current: [], former: [] };
     return {
-      present: name === undefined ? [] : this.listAddresses(name),
+      current: name === undefined ? [] : this.listAddresses(name),
       former: this.#getIndex().byAccountId.get(id).filter(isFormer),
     };
   }
 
   /** When a directory reassigned this address to another account. 0 if it never did, or if several users share it. */
-  takenAtMs(address: string): number {
+  reassignedAtMs(address: string): number {
     const key = entryKey(address);
     if (this.findUsersByName(key).length > 1) return 0;
-    return Math.max(0, ...this.#findHolders(key).map(({ takenAtMs }) => takenAtMs));
+    return Math.max(0, ...this.#findHolders(key).map(({ reassignedAtMs }) => reassignedAtMs));
   }
 
   isGroup(name: string): boolean {
@@ -339,12 +342,12 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
 
   #getIndex(): Index {
     if (this.#index) return this.#index;
-    const also = new KeysByName();
+    const byAlias = new KeysByName();
     for (const { entries } of this.rows.values()) {
-      for (const [key, entry] of entries) for (const other of entry.also) also.add(entryKey(other), key);
+      for (const [key, entry] of entries) for (const alias of entry.also) byAlias.add(entryKey(alias), key);
     }
     const byAccountId = indexAddressesById([...this.rows.values()].map(({ holders }) => holders));
-    this.#index = { also, byAccountId };
+    this.#index = { byAlias, byAccountId };
     return this.#index;
   }
 }

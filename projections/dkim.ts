@@ -13,7 +13,7 @@ interface SavedDkim {
 
 export class DkimProjection implements Projection<SavedDkim> {
   readonly #domains = new CategoryProjection('dkim', dkimDecider);
-  checks = mailChecksSetting.zero;
+  checks = mailChecksSetting.initialState;
   /** Increases with every change. */
   version = 0;
 

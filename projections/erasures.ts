@@ -15,7 +15,7 @@ export interface ErasureRecord {
   readonly actor: string;
   readonly reason: string;
   /** Null once the erasure is complete. */
-  readonly underWay: ErasureInProgress | null;
+  readonly inProgress: ErasureInProgress | null;
   /** Null for an erasure by an earlier version. */
   readonly erased: ErasedAddress | null;
 }
@@ -30,13 +30,13 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
     const address = streamId(event, 'erasure');
     if (address === null) return;
     const before = this.rows.get(address) ?? [];
-    const previous = before.at(-1)?.underWay ?? null;
-    const underWay = evolve(erasureDecider, previous, event);
-    const latest = underWay ?? previous;
+    const previous = before.at(-1)?.inProgress ?? null;
+    const inProgress = evolve(erasureDecider, previous, event);
+    const latest = inProgress ?? previous;
     const erased = latest?.pseudonym ? { ...latest.pseudonym, untilMs: latest.at } : null;
     const { position, atMs, actor, reason } = event;
-    const completed = before.filter((item) => item.underWay === null);
-    this.rows.set(address, [...completed, { address, position, atMs, actor, reason, underWay, erased }]);
+    const completed = before.filter((item) => item.inProgress === null);
+    this.rows.set(address, [...completed, { address, position, atMs, actor, reason, inProgress, erased }]);
     this.#index = null;
   }
 
@@ -60,15 +60,15 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
   /** The pseudonyms under which the log keeps this address's remaining data. */
   listPseudonyms(address: string): string[] {
     return this.#getIndex()
-      .findCovering(address)
+      .findByAddressOrBase(address)
       .map((erased) => pseudonymFor(erased, address));
   }
 
   /** Whether a value from that time contains an address that has been erased since. */
-  covers(value: unknown, atMs: number): boolean {
+  containsErasedAddress(value: unknown, atMs: number): boolean {
     const isErased = (address: string): boolean =>
       this.#getIndex()
-        .findCovering(address)
+        .findByAddressOrBase(address)
         .some(({ untilMs }) => atMs <= untilMs);
     const removeErased = (text: string): string =>
       replaceAddresses(text, (address) => (isErased(address) ? '' : null));

@@ -23,7 +23,7 @@ import {
 } from '#domain/pki/certificates/external-revocation.ts';
 import { type UserEvent, userDecider } from '#domain/users/user.ts';
 import { evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Projection, type RecordedEvent, replaceMapContents, streamId } from './recorded-event.ts';
 import type { UsersProjection } from './users.ts';
 
 /** A certificate that an external issuer issued at our request. */
@@ -40,7 +40,7 @@ export interface OrderedCertificate {
   /** The issuer's setting, which outlasts the connection. */
   readonly autoRevoke: boolean;
   /** Set once the user has left. `account` is set while the directory can still restore the user. */
-  readonly left: { readonly at: Instant; readonly account: string | null } | null;
+  readonly departure: { readonly at: Instant; readonly account: string | null } | null;
 }
 
 interface OrderCounts {
@@ -56,7 +56,7 @@ interface SavedIssuing {
   readonly requests: ReadonlyMap<string, ExternalRequest>;
   readonly counts: ReadonlyMap<string, OrderCounts>;
   /** The certificates by holder address. */
-  readonly held: ReadonlyMap<string, readonly OrderedCertificate[]>;
+  readonly certificatesByHolder: ReadonlyMap<string, readonly OrderedCertificate[]>;
   readonly revocations: ReadonlyMap<string, ExternalRevocation>;
 }
 
@@ -66,7 +66,7 @@ const ERASED_HOLDER = ''; // Holds the certificates of erased users.
 const toMonth = (at: Instant): string => new Date(at).toISOString().slice(0, 7);
 
 export class ExternalIssuingProjection implements Projection<SavedIssuing> {
-  issuers: ExternalIssuers = externalIssuersDecider.zero;
+  issuers: ExternalIssuers = externalIssuersDecider.initialState;
   readonly #requests = new Map<string, ExternalRequest>();
   /** By `issuerId`. Kept when an issuer is removed, so that reconnecting does not reset its limit. */
   readonly #counts = new Map<string, OrderCounts>();
@@ -107,12 +107,12 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   #applyRequest(address: string, change: ExternalRequestEvent): void {
     const before = this.getRequest(address);
     if (change.type === 'ExternalRequestErased') {
-      const left = { at: change.at, account: null };
+      const departure = { at: change.at, account: null };
       this.#updateCertificates(address, (item) => ({
         address: item.address.slice(item.address.lastIndexOf('@')),
-        left,
+        departure,
       }));
-      this.#move(address, ERASED_HOLDER);
+      this.#moveCertificates(address, ERASED_HOLDER);
       this.#requests.delete(address);
       return;
     }
@@ -124,10 +124,19 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     if (change.type !== 'ExternalRequestAnswered' || before.status !== 'waiting') return;
     const { certificate: sha256, notAfter, at } = change;
     const origin = { address, issuer: before.issuer, group: before.group };
-    const ordered = { sha256, ...origin, at, notAfter, autoRevoke: issuer?.autoRevoke === true, left: null };
-    const others = this.listByHolder(address).filter((item) => item.notAfter > at && item.sha256 !== sha256);
-    this.#certificatesByHolder.set(address, [...others, ordered]);
-    if (this.#users.getState(address).status === 'removed') this.#markLeft(address, at);
+    const ordered = {
+      sha256,
+      ...origin,
+      at,
+      notAfter,
+      autoRevoke: issuer?.autoRevoke === true,
+      departure: null,
+    };
+    const otherCertificates = this.listByHolder(address).filter(
+      (item) => item.notAfter > at && item.sha256 !== sha256,
+    );
+    this.#certificatesByHolder.set(address, [...otherCertificates, ordered]);
+    if (this.#users.getState(address).status === 'removed') this.#recordDeparture(address, at);
   }
 
   #updateCounts(issuer: ExternalIssuer, before: ExternalRequest, change: ExternalRequestEvent): void {
@@ -147,34 +156,36 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   #applyUser(address: string, change: UserEvent): void {
     const { at } = change;
-    if (change.type === 'PersonRemoved' || change.type === 'PersonRetired') this.#markLeft(address, at);
+    if (change.type === 'PersonRemoved' || change.type === 'PersonRetired')
+      this.#recordDeparture(address, at);
     if (change.type !== 'PersonEnrolled') return;
     // Unless the directory restores the same account, the address may now belong to someone else.
-    this.#updateCertificates(address, ({ left }) => ({
-      left: left && (left.account === change.link?.id ? null : { at: left.at, account: null }),
+    this.#updateCertificates(address, ({ departure }) => ({
+      departure:
+        departure && (departure.account === change.link?.id ? null : { at: departure.at, account: null }),
     }));
   }
 
-  #markLeft(address: string, at: Instant): void {
+  #recordDeparture(address: string, at: Instant): void {
     const user = this.#users.getState(address);
     const retired = user.status === 'removed' ? user.retired : undefined;
     // A renamed user still gets mail at the old address, encrypted to its certificate.
-    if (retired?.now) this.#move(address, addressKey(retired.now));
+    if (retired?.now) this.#moveCertificates(address, addressKey(retired.now));
     else
-      this.#updateCertificates(address, ({ left }) =>
-        left?.account === null ? {} : { left: { at, account: retired?.link.id ?? null } },
+      this.#updateCertificates(address, ({ departure }) =>
+        departure?.account === null ? {} : { departure: { at, account: retired?.link.id ?? null } },
       );
   }
 
   #updateCertificates(
     holder: string,
-    patch: (item: OrderedCertificate) => Partial<OrderedCertificate>,
+    patch: (certificate: OrderedCertificate) => Partial<OrderedCertificate>,
   ): void {
     const changed = this.listByHolder(holder).map((item) => ({ ...item, ...patch(item) }));
     if (changed.length > 0) this.#certificatesByHolder.set(holder, changed);
   }
 
-  #move(from: string, to: string): void {
+  #moveCertificates(from: string, to: string): void {
     const moved = this.listByHolder(from);
     this.#certificatesByHolder.delete(from);
     if (moved.length > 0) this.#certificatesByHolder.set(to, [...this.listByHolder(to), ...moved]);
@@ -182,7 +193,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   /** `address` must be canonical and in lower case. */
   getRequest(address: string): ExternalRequest {
-    return this.#requests.get(address) ?? externalRequestDecider.zero;
+    return this.#requests.get(address) ?? externalRequestDecider.initialState;
   }
 
   /** By address. */
@@ -197,10 +208,10 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   /** The last certificate that was ordered for this address, unless its user has left. */
   findLatestCertificate(address: string): OrderedCertificate | null {
-    return this.listByHolder(address).findLast((item) => item.address === address && !item.left) ?? null;
+    return this.listByHolder(address).findLast((item) => item.address === address && !item.departure) ?? null;
   }
 
-  ordered(): OrderedCertificate[] {
+  listOrderedCertificates(): OrderedCertificate[] {
     return [...this.#certificatesByHolder.values()].flat();
   }
 
@@ -211,7 +222,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   }
 
   getRevocation(sha256: string): ExternalRevocation {
-    return this.#revocations.get(sha256) ?? externalRevocationDecider.zero;
+    return this.#revocations.get(sha256) ?? externalRevocationDecider.initialState;
   }
 
   /** By the certificate's SHA-256. */
@@ -221,14 +232,20 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   save(): SavedIssuing {
     const { issuers, requests, revocations } = this;
-    return { issuers, requests, revocations, counts: this.#counts, held: this.#certificatesByHolder };
+    return {
+      issuers,
+      requests,
+      revocations,
+      counts: this.#counts,
+      certificatesByHolder: this.#certificatesByHolder,
+    };
   }
 
   restore(saved: SavedIssuing): void {
     this.issuers = saved.issuers;
-    refill(this.#requests, saved.requests);
-    refill(this.#counts, saved.counts);
-    refill(this.#certificatesByHolder, saved.held);
-    refill(this.#revocations, saved.revocations);
+    replaceMapContents(this.#requests, saved.requests);
+    replaceMapContents(this.#counts, saved.counts);
+    replaceMapContents(this.#certificatesByHolder, saved.certificatesByHolder);
+    replaceMapContents(this.#revocations, saved.revocations);
   }
 }

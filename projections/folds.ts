@@ -1,10 +1,10 @@
 /** Generic projections: the state of one stream, or of every stream in a category, as its decider folds it. */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Projection, type RecordedEvent, replaceMapContents, streamId } from './recorded-event.ts';
 
 /** The part of a decider that a projection needs. */
 export interface Fold<State> {
-  readonly zero: State;
+  readonly initialState: State;
   readonly schemas: Readonly<Record<string, number>>;
   evolve(state: State, event: { readonly type: string }): State;
 }
@@ -39,7 +39,7 @@ export class StreamProjection<State> extends StateProjection<State> {
     super();
     this.#stream = stream;
     this.#fold = fold;
-    this.state = fold.zero;
+    this.state = fold.initialState;
   }
 
   /** Returns whether the event belongs to this stream. */
@@ -61,7 +61,7 @@ export abstract class TableProjection<Row> implements Projection<ReadonlyMap<str
   }
 
   restore(saved: ReadonlyMap<string, Row>): void {
-    refill(this.rows, saved);
+    replaceMapContents(this.rows, saved);
   }
 }
 
@@ -96,7 +96,7 @@ export class CategoryProjection<State> extends TableProjection<NonNullable<State
 
   /** The decider's initial state if the stream has no events. */
   getState(id: string): State {
-    return this.rows.get(id) ?? this.#fold.zero;
+    return this.rows.get(id) ?? this.#fold.initialState;
   }
 
   get byId(): ReadonlyMap<string, NonNullable<State>> {

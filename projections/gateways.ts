@@ -45,7 +45,7 @@ interface Gateways {
 
 export class GatewaysProjection extends StateProjection<Gateways> {
   protected state: Gateways = {
-    cluster: clusterDecider.zero,
+    cluster: clusterDecider.initialState,
     spans: [],
     divergences: [],
     removedKeyIsKnown: false,
@@ -85,7 +85,7 @@ export class GatewaysProjection extends StateProjection<Gateways> {
     return this.state.cluster.status === 'formed' ? this.state.cluster.departure : null;
   }
 
-  member(node: string): ClusterMemberState | null {
+  findMember(node: string): ClusterMemberState | null {
     return this.members.find((member) => member.node === node) ?? null;
   }
 

@@ -9,7 +9,7 @@ interface GoLive {
 }
 
 export class GoLiveProjection extends StateProjection<GoLive> {
-  protected state: GoLive = { dismissed: checklistDecider.zero, sampleDomains: [] };
+  protected state: GoLive = { dismissed: checklistDecider.initialState, sampleDomains: [] };
 
   apply(event: RecordedEvent): void {
     const { dismissed, sampleDomains } = this.state;

@@ -38,7 +38,7 @@ export const KEY_ROWS = {
       trust: status,
       keyMark: shortDigest(facts.publicKey),
     })),
-  /** The keys assigned to addresses and domains. */
+  /** Key assignments: the keys assigned to addresses and domains. */
   reach: (models) =>
     [...models.keyAssignments.all()].map(({ target, keys, mark, firstUse = null }) => ({
       id: target,
@@ -83,9 +83,11 @@ export const KEY_ROWS = {
       revokedSerials: revokedEntries(revoked).map(({ serial }) => serial),
     })),
   anchors: (models) =>
-    [...models.authorities.anchors()].map(({ facts }) => {
-      return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
-    }),
+    [...models.authorities.anchors()].map(({ facts }) => ({
+      id: facts.sha256,
+      subject: facts.subject,
+      notAfterMs: facts.notAfter,
+    })),
   publicRootSettings: ({ publicRoots: { store } }) =>
     store.version === 0
       ? []

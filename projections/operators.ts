@@ -17,10 +17,10 @@ export class OperatorsProjection extends TableProjection<KnownOperator> {
     const id = streamId(event, 'operator');
     if (id === null) return;
     const before = this.rows.get(id);
-    const after = evolve(operatorDecider, before ?? operatorDecider.zero, event);
+    const after = evolve(operatorDecider, before ?? operatorDecider.initialState, event);
     if (after.status === 'absent') return;
-    const changed = event.kind === 'OperatorPasswordChanged' && { passwordChangedAtMs: event.atMs };
-    this.rows.set(id, { ...after, createdAtMs: before?.createdAtMs ?? event.atMs, ...changed });
+    const passwordChange = event.kind === 'OperatorPasswordChanged' && { passwordChangedAtMs: event.atMs };
+    this.rows.set(id, { ...after, createdAtMs: before?.createdAtMs ?? event.atMs, ...passwordChange });
   }
 
   get(id: string): KnownOperator | null {

@@ -26,7 +26,7 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
     }
     const keyId = streamId(event, 'key');
     if (keyId === null) return;
-    const before = this.#keys.get(keyId) ?? keyRecordDecider.zero;
+    const before = this.#keys.get(keyId) ?? keyRecordDecider.initialState;
     const after = evolve(keyRecordDecider, before, event);
     // An erasure blanks the public key in the log.
     if (after.status === 'absent' || after.facts.publicKey === '') this.#remove(keyId);

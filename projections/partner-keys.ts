@@ -30,7 +30,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   }
 
   /** Call before restoring rows that refer to another store. */
-  useTexts(texts: TextStore): void {
+  setTextStore(texts: TextStore): void {
     this.#texts = texts;
   }
 
@@ -38,7 +38,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     const fingerprint = streamId(event, 'openpgp');
     if (fingerprint === null) return;
     const before = this.#keys.get(fingerprint);
-    const after = evolve(partnerKeyDecider, before ?? partnerKeyDecider.zero, event);
+    const after = evolve(partnerKeyDecider, before ?? partnerKeyDecider.initialState, event);
     if (after.status === 'absent') {
       for (const address of before?.facts.addresses ?? [])
         this.#byAddress.remove(address.toLowerCase(), fingerprint);
@@ -47,10 +47,10 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
       return;
     }
     const { facts } = after;
-    const isSame = facts === before?.facts;
+    const isUnchanged = facts === before?.facts;
     this.#put({
       ...after,
-      facts: isSame
+      facts: isUnchanged
         ? before.facts
         : new StoredPartnerKey(facts, this.#texts, this.#texts.put(facts.publicKey)),
       firstPosition: before?.firstPosition ?? event.position,
@@ -82,7 +82,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     this.#byAddress.clear();
     this.#untrusted.clear();
     for (const { facts, ...key } of rows)
-      this.#put({ ...key, facts: new StoredPartnerKey(facts, this.#texts, facts.place) });
+      this.#put({ ...key, facts: new StoredPartnerKey(facts, this.#texts, facts.handle) });
   }
 
   /** An erased user's key is returned only if it is revoked or distrusted, and has no contents. */
@@ -106,7 +106,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   }
 
   /** The keys that are neither trusted nor distrusted. */
-  untrusted(): KnownPartnerKey[] {
+  listUntrusted(): KnownPartnerKey[] {
     return [...this.#untrusted].map((id) => this.#keys.get(id)!);
   }
 

@@ -19,12 +19,12 @@ export class PartnersProjection extends TableProjection<Partner> {
     if (key === null) return;
     const change = decodeEvent<PartnerEvent>(partnerDecider, event);
     if (change.type === 'PartnerErased') this.rows.delete(key);
-    else this.rows.set(key, partnerDecider.evolve(this.rows.get(key) ?? partnerDecider.zero, change));
+    else this.rows.set(key, partnerDecider.evolve(this.rows.get(key) ?? partnerDecider.initialState, change));
   }
 
   /** The initial state if nothing has been recorded. */
   get(address: string): Partner {
-    return this.rows.get(addressKey(address)) ?? partnerDecider.zero;
+    return this.rows.get(addressKey(address)) ?? partnerDecider.initialState;
   }
 
   /** The id of the key that was trusted on first use for this address, or null. */

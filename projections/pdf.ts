@@ -36,7 +36,7 @@ export class PdfProjection implements Projection<SavedPdf> {
   readonly #invitations = new CategoryProjection('pdf-invitation', pdfInvitationDecider);
   readonly #accesses = new CategoryProjection('pdf-access', pdfAccessDecider);
   readonly #templates = new CategoryProjection('pdf-template', templateDecider);
-  policy: PdfPolicy = pdfPolicySetting.zero;
+  policy: PdfPolicy = pdfPolicySetting.initialState;
 
   apply(event: RecordedEvent): void {
     if (event.stream === pdfPolicySetting.stream) this.policy = evolve(pdfPolicySetting, this.policy, event);
@@ -71,11 +71,13 @@ export class PdfProjection implements Projection<SavedPdf> {
   resolvePairSender(sender: string, recipient: string, organisation: string | null): string {
     const anySender = wildcardSender(organisation ?? FIRST_ORGANISATION);
     if (this.policy.passwordPer === 'recipient') return anySender;
-    const isImported = this.pair(anySender, recipient).passwords.some(({ origin }) => origin === 'imported');
-    return isImported && this.pair(sender, recipient).passwords.length === 0 ? anySender : sender;
+    const isImported = this.getPair(anySender, recipient).passwords.some(
+      ({ origin }) => origin === 'imported',
+    );
+    return isImported && this.getPair(sender, recipient).passwords.length === 0 ? anySender : sender;
   }
 
-  pair(sender: string, recipient: string): PdfPair {
+  getPair(sender: string, recipient: string): PdfPair {
     return this.#pairs.getState(pairId(sender, recipient));
   }
 
@@ -84,7 +86,7 @@ export class PdfProjection implements Projection<SavedPdf> {
     for (const pair of this.#pairs.byId.values()) if (pair.passwords.length > 0) yield pair;
   }
 
-  invitation(sender: string, recipient: string): PdfInvitation {
+  getInvitation(sender: string, recipient: string): PdfInvitation {
     return this.#invitations.getState(pairId(sender, recipient));
   }
 
@@ -98,7 +100,7 @@ export class PdfProjection implements Projection<SavedPdf> {
     return this.#accesses.byId;
   }
 
-  access(sender: string, recipient: string): PdfAccess {
+  getAccess(sender: string, recipient: string): PdfAccess {
     return this.#accesses.getState(pairId(sender, recipient));
   }
 
@@ -107,8 +109,9 @@ export class PdfProjection implements Projection<SavedPdf> {
    * organisation, so no other uses it.
    */
   getTemplate(domain: string, organisation: string | null): TemplateRecord {
-    const shared = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION ? DEFAULT_TEMPLATE : domain;
-    return this.#templates.byId.get(domain) ?? this.#templates.byId.get(shared) ?? EMPTY_TEMPLATE;
+    const fallbackDomain =
+      (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION ? DEFAULT_TEMPLATE : domain;
+    return this.#templates.byId.get(domain) ?? this.#templates.byId.get(fallbackDomain) ?? EMPTY_TEMPLATE;
   }
 
   /** Keyed by domain, with `*` for the default. */

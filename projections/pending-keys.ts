@@ -27,37 +27,39 @@ export function listUndecidedKeys(
       keys.find(({ status, fingerprint }) => status === 'untrusted' && `openpgp/${fingerprint}` === pinned)
     );
   });
-  for (const key of partnerKeys.untrusted()) {
+  for (const key of partnerKeys.listUntrusted()) {
     const { fingerprint, facts } = key;
     if ((facts.expiresAt !== null && facts.expiresAt <= atMs) || partners.hasPinned(key)) continue;
     const address = facts.addresses[0] ?? '';
-    const used = findTrustedKey(address);
+    const keyInUse = findTrustedKey(address);
     undecided.push({
       id: `openpgp/${fingerprint}`,
       address,
-      inUse: used ? `openpgp/${used.fingerprint}` : null,
+      inUse: keyInUse ? `openpgp/${keyInUse.fingerprint}` : null,
     });
   }
   const listUsable = memoiseByAddress((address) =>
     certificates
       .listByAddress(address)
-      .filter((item) => item.trust !== 'distrusted' && canEncryptAt(item, atMs)),
+      .filter((certificate) => certificate.trust !== 'distrusted' && canEncryptAt(certificate, atMs)),
   );
   const listCandidates = memoiseByAddress((address) =>
-    earliestCandidates(listUsable(address).filter((item) => !isChangedKey(item))),
+    earliestCandidates(listUsable(address).filter((certificate) => !isChangedKey(certificate))),
   );
-  const conflicting = [...certificates.contestedAddresses()]
+  const conflicting = [...certificates.listConflictingAddresses()]
     .flatMap(listUsable)
     .filter(({ trust }) => trust === 'by-path');
-  const unique = [...new Map(conflicting.map((item) => [item.facts.sha256, item])).values()];
-  for (const item of unique.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
-    for (const address of item.facts.addresses) {
-      const used = listCandidates(address).find((other) => precedes(other, item));
-      if (!used && !isChangedKey(item)) continue;
+  const unique = [
+    ...new Map(conflicting.map((certificate) => [certificate.facts.sha256, certificate])).values(),
+  ];
+  for (const certificate of unique.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
+    for (const address of certificate.facts.addresses) {
+      const keyInUse = listCandidates(address).find((other) => precedes(other, certificate));
+      if (!keyInUse && !isChangedKey(certificate)) continue;
       undecided.push({
-        id: `smime/${item.facts.sha256}`,
+        id: `smime/${certificate.facts.sha256}`,
         address,
-        inUse: used ? `smime/${used.facts.sha256}` : null,
+        inUse: keyInUse ? `smime/${keyInUse.facts.sha256}` : null,
       });
       break;
     }
@@ -69,22 +71,23 @@ export function listUndecidedKeys(
 const isChangedKey = ({ origin, trust }: KnownCertificate): boolean =>
   origin === 'changed-key' && trust === 'by-path';
 
-/** Whether `other` is a different key that was in use before `item` arrived. An operator's later decision settles both. */
-const precedes = (other: KnownCertificate, item: KnownCertificate): boolean =>
-  !isSameKey(other, item) && other.trustSince < item.trustSince;
+/** Whether `other` is a different key that was in use before `certificate` arrived. An operator's later decision settles both. */
+const precedes = (other: KnownCertificate, certificate: KnownCertificate): boolean =>
+  !isSameKey(other, certificate) && other.trustSince < certificate.trustSince;
 
 const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
   a.facts.publicKeySha256 === b.facts.publicKeySha256;
 
 /**
- * The certificates that could be the first to precede any other: not those after an older one with the same key, or
- * after older ones with two different keys.
+ * The certificates that can satisfy `precedes` first. One is skipped if an older candidate has the same key,
+ * or if the older candidates already have two different keys.
  */
 function earliestCandidates(certificates: readonly KnownCertificate[]): KnownCertificate[] {
   const candidates: KnownCertificate[] = [];
-  for (const item of certificates) {
-    const older = candidates.filter(({ trustSince }) => trustSince <= item.trustSince);
-    if (!older.some((other) => isSameKey(other, item) || !isSameKey(other, older[0]!))) candidates.push(item);
+  for (const certificate of certificates) {
+    const older = candidates.filter(({ trustSince }) => trustSince <= certificate.trustSince);
+    if (!older.some((other) => isSameKey(other, certificate) || !isSameKey(other, older[0]!)))
+      candidates.push(certificate);
   }
   return candidates;
 }

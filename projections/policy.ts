@@ -36,7 +36,7 @@ interface Schedule {
 
 export interface SavedRuleSet {
   /** The log position of the previously published rule set, or null. */
-  readonly before: bigint | null;
+  readonly previousPosition: bigint | null;
   readonly published: PublishedRuleSet | null;
   readonly draft: RuleSetDraft | null;
   /** Version of the stream, for expected-version checks. */
@@ -45,34 +45,39 @@ export interface SavedRuleSet {
 
 /** The key of the common rule set. No organisation has this name. */
 const COMMON = '';
-const NONE: SavedRuleSet = { before: null, published: null, draft: null, version: 0 };
+const NO_RULE_SET: SavedRuleSet = { previousPosition: null, published: null, draft: null, version: 0 };
 
 export class PolicyProjection extends TableProjection<SavedRuleSet> {
   apply(event: RecordedEvent): void {
     const owner = event.stream === RULE_SET_STREAM ? COMMON : streamId(event, RULE_SET_STREAM);
     if (owner === null) return;
-    const { before, published, draft } = this.rows.get(owner) ?? NONE;
+    const { previousPosition, published, draft } = this.rows.get(owner) ?? NO_RULE_SET;
     const { version } = event;
     const change = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
     switch (change.type) {
       case 'RuleBookDraftSaved': {
         const saved = { book: change.book, savedAtMs: event.atMs, by: event.actor };
-        this.rows.set(owner, { before, published, draft: saved, version });
+        this.rows.set(owner, { previousPosition, published, draft: saved, version });
         break;
       }
       case 'RuleBookDraftDiscarded':
-        this.rows.set(owner, { before, published, draft: null, version });
+        this.rows.set(owner, { previousPosition, published, draft: null, version });
         break;
       case 'RuleBookDraftScheduled': {
         const schedule =
           change.from === null ? null : { fromMs: change.from, by: event.actor, reason: event.reason };
-        this.rows.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
+        this.rows.set(owner, {
+          previousPosition,
+          published,
+          draft: draft && { ...draft, schedule },
+          version,
+        });
         break;
       }
       case 'RuleBookPublished': {
         const { position, atMs, actor: by, reason } = event;
         this.rows.set(owner, {
-          before: published?.position ?? null,
+          previousPosition: published?.position ?? null,
           published: { book: change.book, position, atMs, by, reason },
           draft: null,
           version,
@@ -97,14 +102,14 @@ export class PolicyProjection extends TableProjection<SavedRuleSet> {
 
   /** An organisation's own rule set, which may be empty. Null selects the common one. */
   get(organisation: string | null): SavedRuleSet {
-    return this.rows.get(organisation ?? COMMON) ?? NONE;
+    return this.rows.get(organisation ?? COMMON) ?? NO_RULE_SET;
   }
 
   /** The rule set that applies to an organisation: its own, else the common one, for which `owner` is null. */
   getEffective(organisation: string): (PublishedRuleSet & { readonly owner: string | null }) | null {
-    const own = this.get(organisation).published;
-    const published = own ?? this.published;
-    return published && { ...published, owner: own ? organisation : null };
+    const ownRuleSet = this.get(organisation).published;
+    const published = ownRuleSet ?? this.published;
+    return published && { ...published, owner: ownRuleSet ? organisation : null };
   }
 
   *drafts(): Iterable<RuleSet> {

@@ -52,7 +52,7 @@ import { UsersProjection } from './users.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 47;
+export const READ_MODELS_FORMAT = 48;
 
 interface SavedModels {
   readonly position: bigint;
@@ -142,11 +142,11 @@ export class ReadModels implements Projection<SavedModels> {
   /** The organisation that an operator or token is restricted to. */
   #getActorOrganisation(actor: string): string | null {
     const token = [...this.apiTokens.all()].find(
-      ({ facts }) => tokenActor(facts.tokenId, facts.maker) === actor,
+      ({ details }) => tokenActor(details.tokenId, details.maker) === actor,
     );
     const [kind, id = ''] = accountableActor(actor).split('/');
     const operator = kind === 'operator' ? this.operators.get(id) : null;
-    return token?.facts.organisation ?? operator?.organisation ?? null;
+    return token?.details.organisation ?? operator?.organisation ?? null;
   }
 
   /** An operator's scope, roles and custom permissions. Empty while the operator is disabled. */
@@ -187,15 +187,15 @@ export class ReadModels implements Projection<SavedModels> {
   }
 
   /** Empty models to be filled while these are still in use, and then adopted. */
-  successor(): ReadModels {
-    return new ReadModels(this.#texts.successor());
+  createSuccessor(): ReadModels {
+    return new ReadModels(this.#texts.createSuccessor());
   }
 
   /** Takes over the state of a successor. Certificates and keys that were handed out before stay readable. */
   adopt(successor: ReadModels): void {
     this.#texts = successor.#texts;
-    this.certificates.useTexts(this.#texts);
-    this.partnerKeys.useTexts(this.#texts);
+    this.certificates.setTextStore(this.#texts);
+    this.partnerKeys.setTextStore(this.#texts);
     this.restoreRows(successor.saveRows());
     this.position = successor.position;
   }

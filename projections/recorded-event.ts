@@ -25,7 +25,7 @@ export interface Projection<Saved = unknown> {
 }
 
 /** Replaces a map's contents with these rows. */
-export function refill<K, V>(map: Map<K, V>, rows: ReadonlyMap<K, V>): void {
+export function replaceMapContents<K, V>(map: Map<K, V>, rows: ReadonlyMap<K, V>): void {
   map.clear();
   for (const [key, value] of rows) map.set(key, value);
 }

@@ -10,14 +10,14 @@ type Models = Pick<ReadModels, 'users' | 'certificates' | 'externalIssuing'>;
 /** When a certificate was issued. */
 export type IssuedAt = (facts: KnownCertificate['facts']) => Instant;
 
-/** The enrolled users in scope whose current certificate was issued before `before`. */
+/** The enrolled users in scope whose current certificate was issued before `issuedBefore`. */
 export function* usersToReissue(
   { users, certificates, externalIssuing }: Models,
   scope: ReissueScope,
-  before: Instant,
+  issuedBefore: Instant,
   issuedAt: IssuedAt,
 ): Generator<EnrolledUser> {
-  for (const user of users.people()) {
+  for (const user of users.listEnrolledUsers()) {
     if (scope.kind === 'domain' && !isInDomain(scope.domain, user.address)) continue;
     const current = [user.smime?.signature, user.smime?.encryption].flatMap((item) =>
       item ? (certificates.get(item.certificate) ?? []) : [],
@@ -26,28 +26,28 @@ export function* usersToReissue(
       continue;
     // External CAs backdate their certificates, so these count from their arrival.
     const ordered = externalIssuing.listByHolder(user.address);
-    const isOld = ({ facts }: KnownCertificate): boolean =>
-      (ordered.find(({ sha256 }) => sha256 === facts.sha256)?.at ?? issuedAt(facts)) < before;
-    if (current.some(isOld)) yield user;
+    const predatesCutoff = ({ facts }: KnownCertificate): boolean =>
+      (ordered.find(({ sha256 }) => sha256 === facts.sha256)?.at ?? issuedAt(facts)) < issuedBefore;
+    if (current.some(predatesCutoff)) yield user;
   }
 }
 
-/** The valid certificates from our own CAs, for users in scope, that were issued before `before`. */
+/** The valid certificates from our own CAs, for users in scope, that were issued before `issuedBefore`. */
 export function* certificatesToRevoke(
   { certificates }: Models,
   scope: ReissueScope,
-  before: Instant,
+  issuedBefore: Instant,
   at: Instant,
   issuedAt: IssuedAt,
 ): Generator<KnownCertificate> {
-  for (const item of certificates.all()) {
-    const { authorityId, status, facts } = item;
+  for (const certificate of certificates.all()) {
+    const { authorityId, status, facts } = certificate;
     if (authorityId === null || status !== 'known' || facts.notAfter < at) continue;
-    if (facts.addresses.length === 0 || issuedAt(facts) >= before) continue;
+    if (facts.addresses.length === 0 || issuedAt(facts) >= issuedBefore) continue;
     if (scope.kind === 'authority' && authorityId !== scope.authorityId) continue;
     if (scope.kind === 'domain' && !facts.addresses.some((address) => isInDomain(scope.domain, address)))
       continue;
-    yield item;
+    yield certificate;
   }
 }
 
@@ -55,17 +55,23 @@ export function* certificatesToRevoke(
 export function* orderedCertificatesToRevoke(
   { certificates, externalIssuing }: Models,
   scope: ReissueScope,
-  before: Instant,
+  issuedBefore: Instant,
   at: Instant,
 ): Generator<KnownCertificate> {
   if (scope.kind === 'authority') return;
-  for (const { sha256, address, autoRevoke, notAfter, at: arrivedAt } of externalIssuing.ordered()) {
-    if (!autoRevoke || arrivedAt >= before || notAfter < at) continue;
+  for (const {
+    sha256,
+    address,
+    autoRevoke,
+    notAfter,
+    at: arrivedAt,
+  } of externalIssuing.listOrderedCertificates()) {
+    if (!autoRevoke || arrivedAt >= issuedBefore || notAfter < at) continue;
     if (scope.kind === 'domain' && !isInDomain(scope.domain, address)) continue;
     const certificate = certificates.get(sha256);
     if (
       certificate?.status === 'known' &&
-      (externalIssuing.findLatestCertificate(address)?.at ?? 0) >= before
+      (externalIssuing.findLatestCertificate(address)?.at ?? 0) >= issuedBefore
     )
       yield certificate;
   }

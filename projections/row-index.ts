@@ -4,25 +4,25 @@
  */
 
 const ENTRIES_MIN = 512; // Must be a power of two, as are all later sizes.
-/** The offset of each number within an entry. `before` links to the previous entry in the bucket. */
-const OFFSETS = { hash: 0, row: 1, before: 2 } as const;
+/** The offset of each number within an entry. `previous` links to the previous entry in the bucket. */
+const OFFSETS = { hash: 0, row: 1, previous: 2 } as const;
 const NUMBERS_PER_ENTRY = 3;
 const NONE = -1;
 
 export interface SavedIndex {
   readonly entries: Int32Array;
-  readonly newest: Int32Array;
+  readonly buckets: Int32Array;
   readonly size: number;
 }
 
 export class RowIndex {
   #entries = new Int32Array(ENTRIES_MIN * NUMBERS_PER_ENTRY);
   /** The offset of each bucket's newest entry. */
-  #newest = new Int32Array(ENTRIES_MIN).fill(NONE);
+  #buckets = new Int32Array(ENTRIES_MIN).fill(NONE);
   #size = 0;
 
   add(key: string, row: number): void {
-    if (this.#size === this.#newest.length) this.#grow();
+    if (this.#size === this.#buckets.length) this.#grow();
     const entry = this.#size++ * NUMBERS_PER_ENTRY;
     this.#entries[entry + OFFSETS.hash] = fnv1aHash(key);
     this.#entries[entry + OFFSETS.row] = row;
@@ -43,34 +43,34 @@ export class RowIndex {
   findLast(key: string, matches: (row: number) => boolean): number | null {
     const hash = fnv1aHash(key);
     const entries = this.#entries;
-    const newest = this.#newest[hash & (this.#newest.length - 1)]!;
-    for (let entry = newest; entry !== NONE; entry = entries[entry + OFFSETS.before]!)
+    const newest = this.#buckets[hash & (this.#buckets.length - 1)]!;
+    for (let entry = newest; entry !== NONE; entry = entries[entry + OFFSETS.previous]!)
       if (entries[entry + OFFSETS.hash] === hash && matches(entries[entry + OFFSETS.row]!))
         return entries[entry + OFFSETS.row]!;
     return null;
   }
 
   save(): SavedIndex {
-    return { entries: this.#entries, newest: this.#newest, size: this.#size };
+    return { entries: this.#entries, buckets: this.#buckets, size: this.#size };
   }
 
-  restore({ entries, newest, size }: SavedIndex): void {
+  restore({ entries, buckets, size }: SavedIndex): void {
     this.#entries = new Int32Array(entries);
-    this.#newest = new Int32Array(newest);
+    this.#buckets = new Int32Array(buckets);
     this.#size = size;
   }
 
   #link(entry: number): void {
-    const bucket = this.#entries[entry + OFFSETS.hash]! & (this.#newest.length - 1);
-    this.#entries[entry + OFFSETS.before] = this.#newest[bucket]!;
-    this.#newest[bucket] = entry;
+    const bucket = this.#entries[entry + OFFSETS.hash]! & (this.#buckets.length - 1);
+    this.#entries[entry + OFFSETS.previous] = this.#buckets[bucket]!;
+    this.#buckets[bucket] = entry;
   }
 
   #grow(): void {
     const grown = new Int32Array(this.#entries.length * 2);
     grown.set(this.#entries);
     this.#entries = grown;
-    this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
+    this.#buckets = new Int32Array(this.#buckets.length * 2).fill(NONE);
     for (let i = 0; i < this.#size; i++) this.#link(i * NUMBERS_PER_ENTRY);
   }
 }

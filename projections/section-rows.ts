@@ -70,13 +70,19 @@ const PDF_AND_WEBMAIL_ROWS = {
       };
     }),
   pdfInvitations: (models) =>
-    [...models.pdf.openInvitations()].map(({ sender, recipient, invitedBy, since, expiresAt }) => {
-      return { id: `${sender}/${recipient}`, invitedBy, sinceMs: since, expiresAtMs: expiresAt };
-    }),
+    [...models.pdf.openInvitations()].map(({ sender, recipient, invitedBy, since, expiresAt }) => ({
+      id: `${sender}/${recipient}`,
+      invitedBy,
+      sinceMs: since,
+      expiresAtMs: expiresAt,
+    })),
   pdfSignIns: (models) =>
-    [...models.pdf.accesses()].map(([pair, { failures, lockedUntil, lastLogin }]) => {
-      return { id: pair, failures, lockEndsAtMs: lockedUntil || null, signedInAtMs: lastLogin };
-    }),
+    [...models.pdf.accesses()].map(([pair, { failures, lockedUntil, lastLogin }]) => ({
+      id: pair,
+      failures,
+      lockEndsAtMs: lockedUntil || null,
+      signedInAtMs: lastLogin,
+    })),
   pdfSettings: (models) => [
     { id: 'policy', ...models.pdf.policy },
     ...[...models.pdf.templates()].map(([domain, { logo, ...settings }]) => ({
@@ -99,7 +105,7 @@ const PDF_AND_WEBMAIL_ROWS = {
         invitationEndsAtMs: account.invitedUntil,
         handedOver: account.handedOver,
         ...(account.isSuperseded && { superseded: true }),
-        secondStepRemovedAtVersion: account.secondRemoved || null,
+        secondStepRemovedAtVersion: account.twoFactorRemovedVersion || null,
         language: account.language,
       })),
   phoneNumbers: (models) =>
@@ -121,9 +127,13 @@ const PDF_AND_WEBMAIL_ROWS = {
       return { id, owner, issuedTo, createdAtMs: createdAt, expiresAtMs: expiresAt, revokedAtMs: revokedAt };
     }),
   webmailServers: (models) =>
-    models.webmail.servers().map(({ name, host, port, fingerprint, since }) => {
-      return { id: name, host, port, fingerprint, sinceMs: since };
-    }),
+    models.webmail.servers().map(({ name, host, port, fingerprint, since }) => ({
+      id: name,
+      host,
+      port,
+      fingerprint,
+      sinceMs: since,
+    })),
   webmailSettings: (models) => [{ id: 'policy', ...models.webmail.policy }],
 } satisfies Record<string, (models: ReadModels) => readonly StateRow[]>;
 
@@ -138,22 +148,26 @@ export const SECTION_ROWS = {
       return { id: name, rulesPosition: published && String(published.position), isIsolated, lists };
     }),
   mailDomains: (models) =>
-    [...models.users.domains()].map(({ domain, settings, ...rest }) => {
-      return { id: domain, ...settings, ...rest };
-    }),
+    [...models.users.domains()].map(({ domain, settings, ...rest }) => ({
+      id: domain,
+      ...settings,
+      ...rest,
+    })),
   /** Enrolled users. */
   people: (models) =>
-    [...models.users.people()].map(({ address, name, language, smime, openPgp, link, sinceMs }) => ({
-      id: address,
-      name,
-      language,
-      signatureCertificate: smime?.signature.certificate ?? null,
-      encryptionCertificate: smime?.encryption.certificate ?? null,
-      postQuantumCertificates: smime?.postQuantum?.map(({ certificate }) => certificate) ?? [],
-      openPgpKey: openPgp?.fingerprint ?? null,
-      link: link ?? null,
-      sinceMs,
-    })),
+    [...models.users.listEnrolledUsers()].map(
+      ({ address, name, language, smime, openPgp, link, sinceMs }) => ({
+        id: address,
+        name,
+        language,
+        signatureCertificate: smime?.signature.certificate ?? null,
+        encryptionCertificate: smime?.encryption.certificate ?? null,
+        postQuantumCertificates: smime?.postQuantum?.map(({ certificate }) => certificate) ?? [],
+        openPgpKey: openPgp?.fingerprint ?? null,
+        link: link ?? null,
+        sinceMs,
+      }),
+    ),
   directory: (models) =>
     models.directory.lists().flatMap(({ name, entries }) =>
       [...entries.values()].map((entry) => ({
@@ -228,6 +242,7 @@ export const SECTION_ROWS = {
       passwordMark: shortDigest(user?.password),
       certificateNames: server.certificate?.names ?? [],
       certificateMark: shortDigest(server.certificate?.certificate),
+      // Digests of the current and the previous token for each use.
       wordMarks: Object.entries(server.words).map(([use, { now, before }]) => {
         return { use, now: shortDigest(now.sealed), before: shortDigest(before?.sealed) };
       }),
@@ -251,14 +266,16 @@ export const SECTION_ROWS = {
     Object.entries(models.connectionPolicy.limits).map(([name, value]) => ({ id: name, value })),
   roles: (models) => [...models.customRoles.all].map(([id, permissions]) => ({ id, permissions })),
   tokens: (models) =>
-    [...models.apiTokens.all()].map(({ status, facts: { tokenId, maker, scope, organisation, until } }) => ({
-      id: tokenId,
-      maker,
-      scope,
-      organisation,
-      untilMs: until,
-      state: status,
-    })),
+    [...models.apiTokens.all()].map(
+      ({ status, details: { tokenId, maker, scope, organisation, until } }) => ({
+        id: tokenId,
+        maker,
+        scope,
+        organisation,
+        untilMs: until,
+        state: status,
+      }),
+    ),
   /** Alert channels. `least` is the lowest severity that a channel receives. */
   alarmChannels: (models) =>
     models.alertChannels.all().map(({ name, kind, target, least, sealed }) => ({
@@ -270,7 +287,7 @@ export const SECTION_ROWS = {
     })),
   erasures: (models) =>
     [...new Map(models.erasures.all().map((item) => [item.address, item])).values()].map(
-      ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
+      ({ address, atMs, inProgress }) => ({ id: address, erasedAtMs: atMs, isUnderWay: inProgress !== null }),
     ),
   signIn: (models) => {
     const { policy, provider, breakGlass, acknowledged } = models.signIn.settings;
@@ -285,7 +302,7 @@ export const SECTION_ROWS = {
   /** Rule sets. */
   ruleBooks: ruleSetRows,
   approvals: (models) =>
-    [...models.approvals.all()].map(({ status, facts: { approvalId, act, about, by } }) => ({
+    [...models.approvals.all()].map(({ status, details: { approvalId, act, about, by } }) => ({
       id: approvalId,
       act,
       about,
@@ -334,11 +351,11 @@ export const SECTION_ROWS = {
   settings: (models, settings) => [...settings.rows(), ...backupAndClusterRows(models)],
 } satisfies Record<string, (models: ReadModels, settings: SettingStreams) => readonly StateRow[]>;
 
-const authFactorFields = ({ app, passkeys, recovery, identity }: Credentials) => ({
+const authFactorFields = ({ app, passkeys, recoveryCodeDigests, identity }: Credentials) => ({
   hasApp: app !== null,
   appAddedAtMs: app?.at ?? null,
-  recoveryCodes: recovery.length,
-  recoveryMark: shortDigest(recovery.join()),
+  recoveryCodes: recoveryCodeDigests.length,
+  recoveryMark: shortDigest(recoveryCodeDigests.join()),
   passkeys: passkeys.map(({ name }) => name),
   identity,
 });
@@ -349,7 +366,7 @@ const backupAndClusterRows = ({ backups, gateways }: ReadModels): StateRow[] => 
     name: last?.name,
     place: last?.place,
     outcome: last?.end?.outcome ?? 'running',
-    lastTested: backups.lastTested(gateway)?.name ?? null,
+    lastTested: backups.findLastTested(gateway)?.name ?? null,
   })),
   ...clusterRows(gateways),
 ];

@@ -42,7 +42,7 @@ interface Setting {
 }
 
 /** `toFields` selects what an auditor sees, never a secret, and returns null if the setting does not exist. */
-function setting<State>(
+function trackSetting<State>(
   stream: string,
   decider: Fold<State>,
   toFields: (state: State) => Fields | null,
@@ -66,21 +66,21 @@ const sharedFields = (server: string, { certificate, order }: SharedServer): Fie
 });
 
 function fromDeclaredSetting(decider: DeclaredSetting<unknown>): Setting {
-  const { stream, field, zero, admin } = decider;
-  return setting(stream, decider, (value) =>
-    admin.audit === 'row-if-changed' && isSameJson(value, zero) ? null : toFields(field, value),
+  const { stream, field, initialState, admin } = decider;
+  return trackSetting(stream, decider, (value) =>
+    admin.audit === 'row-if-changed' && isSameJson(value, initialState) ? null : toFields(field, value),
   );
 }
 
 /** In the order of their rows in a past state. Other declared settings follow them. */
 const ORDERED_SETTINGS: readonly Setting[] = [
-  setting('certificate-profile/', certificateProfileDecider, (profile) => profile && { ...profile }),
-  setting(ISSUING_STREAM, issuingDecider, ({ people, servers, requests }) => ({
+  trackSetting('certificate-profile/', certificateProfileDecider, (profile) => profile && { ...profile }),
+  trackSetting(ISSUING_STREAM, issuingDecider, ({ people, servers, requests }) => ({
     people,
     servers,
     requests: requests.map(({ authorityId }) => authorityId),
   })),
-  setting(BACKUP_PLAN_STREAM, backupPlanDecider, (planned) => {
+  trackSetting(BACKUP_PLAN_STREAM, backupPlanDecider, (planned) => {
     if (!planned) return null;
     const { target } = planned.plan;
     const access = target.kind === 's3' && {
@@ -90,17 +90,17 @@ const ORDERED_SETTINGS: readonly Setting[] = [
     };
     return { ...planned.plan, target: targetLocation(target), ...access };
   }),
-  setting(SHARED_CERTIFICATES_STREAM, sharedCertificatesDecider, ({ servers }) => {
-    const used = Object.entries(servers).filter(([, { certificate, order }]) => certificate ?? order);
-    return used.length === 0
+  trackSetting(SHARED_CERTIFICATES_STREAM, sharedCertificatesDecider, ({ servers }) => {
+    const configured = Object.entries(servers).filter(([, { certificate, order }]) => certificate ?? order);
+    return configured.length === 0
       ? null
-      : { servers: used.map(([server, shared]) => sharedFields(server, shared)) };
+      : { servers: configured.map(([server, shared]) => sharedFields(server, shared)) };
   }),
   fromDeclaredSetting(ownerNoticesSetting),
-  setting(REISSUE_STREAM, reissueDecider, (reissue) =>
+  trackSetting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
-  setting(KEY_STORE_STREAM, keyStoreDecider, ({ home, move, tokens }) => ({
+  trackSetting(KEY_STORE_STREAM, keyStoreDecider, ({ home, move, tokens }) => ({
     home,
     movingTo: move?.to ?? null,
     tokens: tokens.map(({ node, token, wrappingKey, trusts }) => ({
@@ -111,32 +111,44 @@ const ORDERED_SETTINGS: readonly Setting[] = [
     })),
   })),
   fromDeclaredSetting(keyStorageSetting),
-  setting(QUARANTINE_DIGEST_STREAM, quarantineDigestDecider, ({ settings }) => settings && { ...settings }),
+  trackSetting(
+    QUARANTINE_DIGEST_STREAM,
+    quarantineDigestDecider,
+    ({ settings }) => settings && { ...settings },
+  ),
   fromDeclaredSetting(previewSetting),
-  setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
-  setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
-  setting(ROLE_SPLIT_STREAM, roleSplitDecider, (isConfirmed) => (isConfirmed ? { isConfirmed } : null)),
+  trackSetting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
+  trackSetting(CHECKLIST_STREAM, checklistDecider, (dismissed) =>
+    dismissed.length > 0 ? { dismissed } : null,
+  ),
+  trackSetting(ROLE_SPLIT_STREAM, roleSplitDecider, (isConfirmed) => (isConfirmed ? { isConfirmed } : null)),
   fromDeclaredSetting(stampIntervalSetting),
-  setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
+  trackSetting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
     stampedUntil: last?.position ?? null,
     failure: failure?.why ?? null,
   })),
-  setting(COMPANY_KEY_STREAM, companyKeyDecider, (keyId) => (keyId === null ? null : { keyId })),
-  setting(
+  trackSetting(COMPANY_KEY_STREAM, companyKeyDecider, (keyId) => (keyId === null ? null : { keyId })),
+  trackSetting(
     REPLACEMENT_STREAM,
     replacementDecider,
-    (item) => item && { of: item.name, withoutDrain: item.withoutDrain },
+    (replacement) => replacement && { of: replacement.name, withoutDrain: replacement.withoutDrain },
   ),
-  setting(
+  trackSetting(
     UPGRADE_STREAM,
     upgradeDecider,
-    (item) => item && { version: item.version, state: item.state, upgraded: item.done, step: item.step },
+    (upgrade) =>
+      upgrade && {
+        version: upgrade.version,
+        state: upgrade.state,
+        upgraded: upgrade.done,
+        step: upgrade.step,
+      },
   ),
-  setting('settings/', settingsDecider, (last) => {
+  trackSetting('settings/', settingsDecider, (last) => {
     if (!last) return null;
     return { changedAtMs: last.atMs, entries: last.entries.map(({ name }) => name), putBack: last.problem };
   }),
-  setting(SHARED_SETTINGS_STREAM, sharedSettingsDecider, ({ isDefault, values }) =>
+  trackSetting(SHARED_SETTINGS_STREAM, sharedSettingsDecider, ({ isDefault, values }) =>
     isDefault || values.length > 0
       ? {
           isDefault,
@@ -160,7 +172,7 @@ export class SettingStreams {
   readonly #streams = new Map(
     SETTINGS.filter((item) => !isPrefix(item)).map((item) => [
       item.stream,
-      { setting: item, state: item.decider.zero },
+      { setting: item, state: item.decider.initialState },
     ]),
   );
 
@@ -169,7 +181,7 @@ export class SettingStreams {
       isPrefix(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
     );
     if (!found) return;
-    const { state } = this.#streams.get(event.stream) ?? { state: found.decider.zero };
+    const { state } = this.#streams.get(event.stream) ?? { state: found.decider.initialState };
     this.#streams.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
   }
 

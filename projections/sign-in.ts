@@ -34,7 +34,7 @@ interface SignInState {
   logFormat: number;
   readonly credentials: Map<string, Credentials>;
   /** How often each operator was disabled. */
-  readonly disabled: Map<string, number>;
+  readonly disableCounts: Map<string, number>;
   /** Break-glass sessions are kept until they are acknowledged. */
   readonly sessions: Map<string, Session>;
   readonly providerAccounts: Map<string, ProviderAccount>;
@@ -45,10 +45,10 @@ interface SignInState {
 
 export class SignInProjection extends StateProjection<SignInState> {
   protected state: SignInState = {
-    settings: signInDecider.zero,
-    logFormat: logFormatDecider.zero,
+    settings: signInDecider.initialState,
+    logFormat: logFormatDecider.initialState,
     credentials: new Map(),
-    disabled: new Map(),
+    disableCounts: new Map(),
     sessions: new Map(),
     providerAccounts: new Map(),
     checksSince: 0,
@@ -63,8 +63,9 @@ export class SignInProjection extends StateProjection<SignInState> {
     } else if (event.stream === LOG_FORMAT_STREAM) {
       state.logFormat = evolve(logFormatDecider, state.logFormat, event);
     }
-    const disabled = event.kind === 'OperatorDisabled' ? streamId(event, 'operator') : null;
-    if (disabled !== null) state.disabled.set(disabled, this.timesDisabled(disabled) + 1);
+    const disabledOperator = event.kind === 'OperatorDisabled' ? streamId(event, 'operator') : null;
+    if (disabledOperator !== null)
+      state.disableCounts.set(disabledOperator, this.timesDisabled(disabledOperator) + 1);
     const operator = streamId(event, 'operator-credentials');
     if (operator !== null) {
       state.credentials.set(operator, evolve(credentialsDecider, this.getCredentials(operator), event));
@@ -113,11 +114,11 @@ export class SignInProjection extends StateProjection<SignInState> {
   }
 
   getCredentials(operator: string): Credentials {
-    return this.state.credentials.get(operator) ?? credentialsDecider.zero;
+    return this.state.credentials.get(operator) ?? credentialsDecider.initialState;
   }
 
   timesDisabled(operator: string): number {
-    return this.state.disabled.get(operator) ?? 0;
+    return this.state.disableCounts.get(operator) ?? 0;
   }
 
   /** The operator whose credentials match, or null. */
@@ -132,7 +133,7 @@ export class SignInProjection extends StateProjection<SignInState> {
   }
 
   getProviderAccount(operator: string): ProviderAccount {
-    return this.state.providerAccounts.get(operator) ?? grantDecider.zero;
+    return this.state.providerAccounts.get(operator) ?? grantDecider.initialState;
   }
 
   operatorsWithGrants(): string[] {
@@ -178,7 +179,7 @@ export class SignInProjection extends StateProjection<SignInState> {
     return start !== null && now > Math.max(start, openedAt) + SESSION_GRACE_MS;
   }
 
-  hasRunningSession(operator: string, now: number): boolean {
+  hasActiveSession(operator: string, now: number): boolean {
     return [...this.sessions.values()].some(
       (session) => session.operator === operator && isSessionActive(session, now),
     );

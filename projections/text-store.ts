@@ -14,7 +14,7 @@ export interface TextStore {
   /** Replaces the contents with a saved state, or empties the store for null. Throws if the saved texts are gone. */
   restore(saved: unknown): void;
   /** An empty store that replaces this one. This one still serves its handles, but its file is unlinked. */
-  successor(): TextStore;
+  createSuccessor(): TextStore;
 }
 
 export function createMemoryTextStore(): TextStore {
@@ -23,7 +23,7 @@ export function createMemoryTextStore(): TextStore {
     put: (text) => texts.push(text) - 1,
     get: (handle) => texts[handle]!,
     save: () => texts,
-    successor: createMemoryTextStore,
+    createSuccessor: createMemoryTextStore,
     restore(saved) {
       texts = [...((saved as readonly string[] | null) ?? [])];
     },
@@ -72,7 +72,7 @@ export class StoredPartnerKey implements PartnerKeyDetails {
   readonly expiresAt: number | null;
   readonly usages: readonly ('sign' | 'encrypt')[];
   /** The handle of its public key in the text store. */
-  readonly place: number;
+  readonly handle: number;
   readonly #texts: TextStore;
 
   constructor(facts: Omit<PartnerKeyDetails, 'publicKey'>, texts: TextStore, handle: number) {
@@ -81,11 +81,11 @@ export class StoredPartnerKey implements PartnerKeyDetails {
     this.createdAt = facts.createdAt;
     this.expiresAt = facts.expiresAt;
     this.usages = facts.usages;
-    this.place = handle;
+    this.handle = handle;
     this.#texts = texts;
   }
 
   get publicKey(): Base64Url {
-    return this.#texts.get(this.place);
+    return this.#texts.get(this.handle);
   }
 }

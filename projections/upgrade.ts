@@ -19,8 +19,8 @@ export class UpgradeProjection extends StateProjection<RequestedUpgrade | null> 
     const change = decodeEvent<UpgradeEvent>(upgradeDecider, event);
     const upgrade = upgradeDecider.evolve(this.state, change);
     const { actor, reason, atMs: begunAtMs } = event;
-    const origin = change.type === 'UpgradeBegun' ? { actor, reason, begunAtMs } : this.state;
-    this.state = upgrade && origin && { ...origin, ...upgrade };
+    const request = change.type === 'UpgradeBegun' ? { actor, reason, begunAtMs } : this.state;
+    this.state = upgrade && request ? { ...request, ...upgrade } : null;
   }
 
   get last(): RequestedUpgrade | null {

@@ -17,7 +17,7 @@ function classifyUploadTrust(
   stream: string,
   organisation: string | null,
 ): 'applies' | 'foreign' | 'unattributed' {
-  const uploads = uploadedKeys.uploads(stream);
+  const uploads = uploadedKeys.listUploads(stream);
   if (uploads.length === 0 || !organisations.mayHaveIsolated()) return 'applies';
   const isShared = (domain: string): boolean => {
     const owner = users.findOrganisation(`postmaster@${domain}`);

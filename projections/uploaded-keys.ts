@@ -35,11 +35,11 @@ export class UploadedKeysProjection extends TableProjection<readonly Upload[]> {
     const upload = reason.startsWith(UPLOAD_REASON_PREFIX)
       ? [reason.slice(UPLOAD_REASON_PREFIX.length)]
       : this.#webmail.listAccounts(actor.slice('partner/'.length)).map(({ sender }) => domainOf(sender));
-    this.rows.set(stream, [...this.uploads(stream), upload]);
+    this.rows.set(stream, [...this.listUploads(stream), upload]);
   }
 
   /** Empty if the key's trust does not come from an upload. */
-  uploads(stream: string): readonly Upload[] {
+  listUploads(stream: string): readonly Upload[] {
     return this.rows.get(stream) ?? [];
   }
 }

@@ -15,7 +15,7 @@ import { type Seats, seatLimitSetting } from '#domain/users/seats.ts';
 import { type User, type UserEvent, userDecider } from '#domain/users/user.ts';
 import type { ErasuresProjection } from './erasures.ts';
 import { evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Projection, type RecordedEvent, replaceMapContents, streamId } from './recorded-event.ts';
 
 interface UserRow {
   readonly state: User;
@@ -40,7 +40,7 @@ export interface OurDomain {
 
 interface SavedUsers {
   /** The users, by lower-case address. */
-  readonly people: ReadonlyMap<string, UserRow>;
+  readonly enrolledUsers: ReadonlyMap<string, UserRow>;
   readonly domains: ReadonlyMap<string, { state: MailDomain; sinceMs: number }>;
   readonly seatLimit: number | null;
 }
@@ -49,7 +49,7 @@ export class UsersProjection implements Projection<SavedUsers> {
   readonly #users = new Map<string, UserRow>();
   readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
 
-  #seatLimit = seatLimitSetting.zero;
+  #seatLimit = seatLimitSetting.initialState;
   #domainOwners: Readonly<Record<string, string>> | null = null;
   readonly #erasures: Pick<ErasuresProjection, 'listPseudonyms'>;
 
@@ -65,7 +65,7 @@ export class UsersProjection implements Projection<SavedUsers> {
     const domain = streamId(event, 'mail-domain');
     if (domain !== null) {
       const before = this.#domains.get(domain);
-      const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.zero, event);
+      const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.initialState, event);
       this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
       this.#domainOwners = null;
       return;
@@ -75,7 +75,7 @@ export class UsersProjection implements Projection<SavedUsers> {
     const key = address.toLowerCase();
     const before = this.#users.get(key);
     const change = decodeEvent<UserEvent>(userDecider, event);
-    const state = userDecider.evolve(before?.state ?? userDecider.zero, change);
+    const state = userDecider.evolve(before?.state ?? userDecider.initialState, change);
     const byOperator =
       change.type === 'PersonEnrolled'
         ? change.link === undefined && !/^(?:node\/|system$)/.test(event.actor)
@@ -84,12 +84,12 @@ export class UsersProjection implements Projection<SavedUsers> {
   }
 
   save(): SavedUsers {
-    return { people: this.#users, domains: this.#domains, seatLimit: this.#seatLimit };
+    return { enrolledUsers: this.#users, domains: this.#domains, seatLimit: this.#seatLimit };
   }
 
   restore(saved: SavedUsers): void {
-    refill(this.#users, saved.people);
-    refill(this.#domains, saved.domains);
+    replaceMapContents(this.#users, saved.enrolledUsers);
+    replaceMapContents(this.#domains, saved.domains);
     this.#domainOwners = null;
     this.#seatLimit = saved.seatLimit;
   }
@@ -119,7 +119,7 @@ export class UsersProjection implements Projection<SavedUsers> {
     const row = this.#users.get(address.toLowerCase());
     if (row) return row.state;
     const wasErased = this.#erasures.listPseudonyms(address).some((pseudonym) => this.#users.has(pseudonym));
-    return wasErased || isPseudonym(address) ? { status: 'removed' } : userDecider.zero;
+    return wasErased || isPseudonym(address) ? { status: 'removed' } : userDecider.initialState;
   }
 
   /** Former addresses of current users, which still receive mail. */
@@ -143,7 +143,7 @@ export class UsersProjection implements Projection<SavedUsers> {
   }
 
   /** The enrolled users. */
-  *people(): Iterable<EnrolledUser> {
+  *listEnrolledUsers(): Iterable<EnrolledUser> {
     for (const row of this.#users.values()) {
       const user = toEnrolledUser(row);
       if (user) yield user;
@@ -153,7 +153,7 @@ export class UsersProjection implements Projection<SavedUsers> {
   /** Mail domain → organisation. The same object until a mail domain changes. */
   domainOwners(): Readonly<Record<string, string>> {
     this.#domainOwners ??= Object.fromEntries(
-      [...this.domains()].map((item) => [item.domain, item.organisation]),
+      [...this.domains()].map(({ domain, organisation }) => [domain, organisation]),
     );
     return this.#domainOwners;
   }

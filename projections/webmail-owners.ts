@@ -9,7 +9,7 @@ import type { ReadModels } from './read-models.ts';
 
 export type OwnerModels = Pick<ReadModels, 'organisations' | 'users' | 'webmail'>;
 
-/** Equal for senders who share accounts. Null for a removed domain that may have been an isolated organisation's. */
+/** The organisation that owns a sender's accounts. Null for a removed domain that may have been isolated. */
 function findOwner({ organisations, users }: OwnerModels, sender: string): string | null {
   const organisation = users.findOrganisation(sender);
   if (organisation === null) return organisations.mayHaveIsolated() ? null : FIRST_ORGANISATION;

@@ -9,7 +9,7 @@ import {
   webmailServerDecider,
 } from '#domain/partners/webmail/webmail-server.ts';
 import { CategoryProjection, evolve } from './folds.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Projection, type RecordedEvent, replaceMapContents, streamId } from './recorded-event.ts';
 
 export interface NamedWebmailServer extends WebmailServerDetails {
   readonly name: string;
@@ -29,12 +29,12 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   /** By stream id: the `addressKey`, and the suffix if there is one. */
   readonly #accounts = new Map<string, WebmailAccount>();
   /** Name at the webmail servers → stream id. */
-  readonly #names = new Map<string, string>();
+  readonly #idsByName = new Map<string, string>();
   /** Address key → the stream ids that have a suffix. */
-  readonly #suffixed = new Map<string, Set<string>>();
+  readonly #suffixedIdsByAddress = new Map<string, Set<string>>();
   readonly #servers = new CategoryProjection('webmail-server', webmailServerDecider);
   #builtIn = new Set<string>();
-  policy: WebmailPolicy = webmailPolicySetting.zero;
+  policy: WebmailPolicy = webmailPolicySetting.initialState;
   /** Increases with every change to the servers or the policy. */
   version = 0;
 
@@ -46,7 +46,7 @@ export class WebmailProjection implements Projection<SavedWebmail> {
     if (this.#servers.apply(event)) this.#onServerChange(event);
     const id = streamId(event, 'webmail-account');
     if (id === null) return;
-    const before = this.#accounts.get(id) ?? webmailAccountDecider.zero;
+    const before = this.#accounts.get(id) ?? webmailAccountDecider.initialState;
     const account = evolve(webmailAccountDecider, before, event);
     this.#accounts.set(id, account);
     this.#index(id, account);
@@ -60,10 +60,10 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   }
 
   #index(id: string, { name, address, suffix }: WebmailAccount): void {
-    this.#names.set(name, id);
+    this.#idsByName.set(name, id);
     if (!suffix) return;
     const key = addressKey(address);
-    this.#suffixed.set(key, (this.#suffixed.get(key) ?? new Set<string>()).add(id));
+    this.#suffixedIdsByAddress.set(key, (this.#suffixedIdsByAddress.get(key) ?? new Set<string>()).add(id));
   }
 
   save(): SavedWebmail {
@@ -76,11 +76,11 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   }
 
   restore({ accounts, servers, builtIn, policy }: SavedWebmail): void {
-    refill(this.#accounts, accounts);
+    replaceMapContents(this.#accounts, accounts);
     this.#servers.restore(servers);
     this.#builtIn = new Set(builtIn);
-    this.#names.clear();
-    this.#suffixed.clear();
+    this.#idsByName.clear();
+    this.#suffixedIdsByAddress.clear();
     for (const [id, account] of accounts) this.#index(id, account);
     this.policy = policy;
     this.version += 1;
@@ -89,17 +89,19 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   /** All past and present accounts of the address, starting with the one without a suffix. */
   listAccounts(address: string): WebmailAccount[] {
     const key = addressKey(address);
-    return [key, ...(this.#suffixed.get(key) ?? [])].flatMap((id) => this.#accounts.get(id) ?? []);
+    return [key, ...(this.#suffixedIdsByAddress.get(key) ?? [])].flatMap(
+      (id) => this.#accounts.get(id) ?? [],
+    );
   }
 
   /** The accounts of each address that may have several. */
   *accountGroups(): Iterable<WebmailAccount[]> {
-    for (const address of this.#suffixed.keys()) yield this.listAccounts(address);
+    for (const address of this.#suffixedIdsByAddress.keys()) yield this.listAccounts(address);
   }
 
   /** Looks up an account by its name on the webmail servers. */
   findAccountByName(name: string): WebmailAccount | null {
-    const id = this.#names.get(name);
+    const id = this.#idsByName.get(name);
     return id === undefined ? null : (this.#accounts.get(id) ?? null);
   }
 
@@ -108,16 +110,16 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   }
 
   hasServers(): boolean {
-    for (const { status } of this.#servers.byId.values()) if (status === 'here') return true;
+    for (const { status } of this.#servers.byId.values()) if (status === 'active') return true;
     return false;
   }
 
   /** Sorted by name. */
   servers(): NamedWebmailServer[] {
     return [...this.#servers.byId]
-      .flatMap(([name, item]) =>
-        item.status === 'here'
-          ? [{ ...item.server, name, since: item.since, isBuiltIn: this.#builtIn.has(name) }]
+      .flatMap(([name, state]) =>
+        state.status === 'active'
+          ? [{ ...state.server, name, since: state.since, isBuiltIn: this.#builtIn.has(name) }]
           : [],
       )
       .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -94,27 +94,28 @@ export const STATUS: Method<null, MemberStatus> = {
 
 function readStatus(bytes: Uint8Array): MemberStatus {
   const reader = new FieldReader(bytes);
-  const numbers = new Map<number, bigint>();
+  // The varint fields of StatusResponse, by field number.
+  const varints = new Map<number, bigint>();
   const errors: string[] = [];
   let version = '';
   while (reader.next()) {
     if (reader.number === 2) version = reader.text();
     else if (reader.number === 8) errors.push(reader.text());
-    else if ([3, 4, 5, 6, 7, 9, 10].includes(reader.number)) numbers.set(reader.number, reader.unsigned());
+    else if ([3, 4, 5, 6, 7, 9, 10].includes(reader.number)) varints.set(reader.number, reader.unsigned());
   }
-  const getNumber = (field: number): bigint => numbers.get(field) ?? 0n;
+  const getVarint = (field: number): bigint => varints.get(field) ?? 0n;
   const { memberId, revision } = readHeaderOnly(bytes);
   return {
     memberId,
     revision,
     version,
-    dbBytes: Number(getNumber(3)),
-    leader: getNumber(4),
-    raftIndex: getNumber(5),
-    raftTerm: getNumber(6),
-    raftAppliedIndex: getNumber(7),
-    dbInUseBytes: Number(getNumber(9)),
-    learner: getNumber(10) === 1n,
+    dbBytes: Number(getVarint(3)),
+    leader: getVarint(4),
+    raftIndex: getVarint(5),
+    raftTerm: getVarint(6),
+    raftAppliedIndex: getVarint(7),
+    dbInUseBytes: Number(getVarint(9)),
+    learner: getVarint(10) === 1n,
     errors,
   };
 }

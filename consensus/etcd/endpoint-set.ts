@@ -16,7 +16,7 @@ const ATTEMPT_TIMEOUT_MS = 1_500;
 /** An attempt with less time left than this could only end as `unclear`. */
 const ATTEMPT_MS_MIN = 50;
 
-export interface SetCallOptions {
+export interface FailoverOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** `change` must not be sent twice, `repeatable` is idempotent, and `read` changes nothing. */
@@ -33,14 +33,14 @@ export class EndpointSet {
   }
 
   /** Uses these credentials for new calls. Calls in flight finish on their existing connections. */
-  renew(credentials: ClientCredentials): void {
+  updateCredentials(credentials: ClientCredentials): void {
     if (this.#closed) return;
     const previous = this.#endpoints;
     this.#endpoints = previous.map(({ address }) => new Endpoint(address, credentials));
     for (const endpoint of previous) endpoint.close();
   }
 
-  call<Q, R>(method: Method<Q, R>, request: Q, options: SetCallOptions): Promise<R> {
+  call<Q, R>(method: Method<Q, R>, request: Q, options: FailoverOptions): Promise<R> {
     return this.attempt(options, (endpoint, timeoutMs) =>
       endpoint.unary(method, request, { timeoutMs, ...(options.signal ? { signal: options.signal } : {}) }),
     );
@@ -48,16 +48,16 @@ export class EndpointSet {
 
   /** Calls `send` for each member in turn until one responds. Rejects with a QuorumError or whatever `send` threw. */
   async attempt<R>(
-    options: SetCallOptions,
+    options: FailoverOptions,
     send: (endpoint: Endpoint, timeoutMs: number) => Promise<R>,
   ): Promise<R> {
     const { timeoutMs, signal, kind } = options;
-    const endMs = performance.now() + timeoutMs;
+    const deadlineMs = performance.now() + timeoutMs;
     let mayBeApplied = false;
     let lastError: QuorumError | null = null;
     for (;;) {
-      for (const endpoint of this.#inOrder()) {
-        const remainingMs = endMs - performance.now();
+      for (const endpoint of this.#healthyFirst()) {
+        const remainingMs = deadlineMs - performance.now();
         const isCancelled = this.#closed || signal?.aborted === true;
         if (remainingMs <= (lastError ? ATTEMPT_MS_MIN : 0) || isCancelled)
           throw finalError(lastError, mayBeApplied);
@@ -74,7 +74,7 @@ export class EndpointSet {
           if (error.code === 'unclear' && kind === 'repeatable') mayBeApplied = true;
         }
       }
-      const remainingMs = endMs - performance.now();
+      const remainingMs = deadlineMs - performance.now();
       if (remainingMs > 0) await sleep(Math.min(RETRY_PAUSE_MS, remainingMs));
     }
   }
@@ -85,7 +85,7 @@ export class EndpointSet {
     for (const endpoint of this.#endpoints) endpoint.close();
   }
 
-  #inOrder(): Endpoint[] {
+  #healthyFirst(): Endpoint[] {
     return [
       ...this.#endpoints.filter((endpoint) => !endpoint.failing),
       ...this.#endpoints.filter((endpoint) => endpoint.failing),

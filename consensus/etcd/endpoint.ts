@@ -97,7 +97,7 @@ export class Endpoint {
   /** Rejects with QuorumError or EtcdRefusal. */
   async unary<Q, R>(method: Method<Q, R>, request: Q, options: UnaryOptions): Promise<R> {
     const { signal } = options;
-    const endMs = performance.now() + options.timeoutMs;
+    const deadlineMs = performance.now() + options.timeoutMs;
     const payload = method.encode(request);
     await this.#waitUntilReady(Math.min(CONNECT_TIMEOUT_MS, options.timeoutMs));
     if (signal?.aborted) throw new QuorumError('unavailable', 'aborted before it was sent');
@@ -108,7 +108,7 @@ export class Endpoint {
         (bytes) => method.decode(bytes),
         payload,
         createMetadata(options.leaderless ?? false),
-        { deadline: Date.now() + Math.max(1, endMs - performance.now()) },
+        { deadline: Date.now() + Math.max(1, deadlineMs - performance.now()) },
         (error, response) => {
           signal?.removeEventListener('abort', abort);
           if (error) reject(errorFromStatus(error.code, error.details));
@@ -184,13 +184,13 @@ export class Endpoint {
 
   /** Waits until the channel is connected, or has failed so that a call reports the cause immediately. */
   async #waitUntilReady(timeoutMs: number): Promise<void> {
-    const endMs = performance.now() + timeoutMs;
+    const deadlineMs = performance.now() + timeoutMs;
     for (;;) {
       if (this.#closed) throw new QuorumError('unavailable', `${this.address}: closed`);
       const channel = this.#client.getChannel();
       const state = channel.getConnectivityState(true);
       if (state === connectivityState.READY || state === connectivityState.TRANSIENT_FAILURE) return;
-      const remainingMs = endMs - performance.now();
+      const remainingMs = deadlineMs - performance.now();
       if (remainingMs <= 0) throw new QuorumError('unavailable', `${this.address}: no connection`);
       await new Promise<void>((resolve) => {
         channel.watchConnectivityState(state, Date.now() + remainingMs, () => resolve());

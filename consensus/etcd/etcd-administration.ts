@@ -48,14 +48,14 @@ export class EtcdAdministration {
   }
 
   async members(): Promise<readonly Member[]> {
-    const request = { timeoutMs: CALL_TIMEOUT_MS, kind: 'read' } as const;
-    return (await this.#endpointSet.call(MEMBER_LIST, null, request)).members;
+    const callOptions = { timeoutMs: CALL_TIMEOUT_MS, kind: 'read' } as const;
+    return (await this.#endpointSet.call(MEMBER_LIST, null, callOptions)).members;
   }
 
   /** The local view of the first member to respond, which may be stale. Returns quickly, even without a quorum. */
   async knownMembers(): Promise<readonly Member[]> {
-    const request = { timeoutMs: STATUS_TIMEOUT_MS, kind: 'read' } as const;
-    const { members } = await this.#endpointSet.attempt(request, (endpoint, timeoutMs) =>
+    const callOptions = { timeoutMs: STATUS_TIMEOUT_MS, kind: 'read' } as const;
+    const { members } = await this.#endpointSet.attempt(callOptions, (endpoint, timeoutMs) =>
       endpoint.unary(KNOWN_MEMBERS, null, { timeoutMs, leaderless: true }),
     );
     return members;
@@ -114,8 +114,8 @@ export class EtcdAdministration {
   }
 
   async disarm(memberId: bigint, kind: 'no-space' | 'corrupt'): Promise<void> {
-    const request = { timeoutMs: CALL_TIMEOUT_MS, kind: 'repeatable' } as const;
-    await this.#endpointSet.call(ALARM_DISARM, { memberId, kind }, request);
+    const callOptions = { timeoutMs: CALL_TIMEOUT_MS, kind: 'repeatable' } as const;
+    await this.#endpointSet.call(ALARM_DISARM, { memberId, kind }, callOptions);
   }
 
   /** Drops all history before the revision. Succeeds if it has already been compacted. */

@@ -42,7 +42,7 @@ export interface EtcdOptions {
 export class EtcdQuorum implements KeyValueQuorum {
   readonly #endpoints: EndpointSet;
   readonly #keys: KeySpace;
-  readonly #leader = new LeaderGuard();
+  readonly #leaderGuard = new LeaderGuard();
   readonly #watches = new Set<Watch>();
 
   constructor(options: EtcdOptions) {
@@ -56,19 +56,23 @@ export class EtcdQuorum implements KeyValueQuorum {
     const { header, succeeded, results } = await this.#endpoints.attempt(
       { timeoutMs: TXN_TIMEOUT_MS, ...options, kind },
       (endpoint, timeoutMs) =>
-        this.#leader.guard(endpoint, options.signal, (signal) =>
+        this.#leaderGuard.guard(endpoint, options.signal, (signal) =>
           endpoint.unary(TXN, request, { timeoutMs, signal }),
         ),
     );
-    this.#leader.recordTerm(header.raftTerm);
+    this.#leaderGuard.recordTerm(header.raftTerm);
     const { revision } = header;
     return { succeeded, revision, results: results.map((result) => this.#keys.stripResultPrefix(result)) };
   }
 
   async range(request: RangeRequest, options: CallOptions = {}): Promise<RangeResult> {
-    const query = { timeoutMs: RANGE_TIMEOUT_MS, ...options, kind: 'read' } as const;
-    const { header, values, more } = await this.#endpoints.call(RANGE, this.#keys.range(request), query);
-    this.#leader.recordTerm(header.raftTerm);
+    const callOptions = { timeoutMs: RANGE_TIMEOUT_MS, ...options, kind: 'read' } as const;
+    const { header, values, more } = await this.#endpoints.call(
+      RANGE,
+      this.#keys.range(request),
+      callOptions,
+    );
+    this.#leaderGuard.recordTerm(header.raftTerm);
     return { values: values.map((value) => this.#keys.stripPrefix(value)), more, revision: header.revision };
   }
 
@@ -83,8 +87,8 @@ export class EtcdQuorum implements KeyValueQuorum {
   async grant(ttlMs: number): Promise<Lease> {
     const ttlSeconds = Math.ceil(ttlMs / 1_000);
     // If the request is applied twice, the orphaned lease simply expires.
-    const request = { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' } as const;
-    const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, request);
+    const callOptions = { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' } as const;
+    const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, callOptions);
     return { id: lease.id, ttlMs: Number(lease.ttlSeconds) * 1_000 };
   }
 
@@ -106,8 +110,8 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   /** Uses these certificates for new calls. */
-  renew(credentials: ClientCredentials): void {
-    this.#endpoints.renew(credentials);
+  updateCredentials(credentials: ClientCredentials): void {
+    this.#endpoints.updateCredentials(credentials);
   }
 
   close(): void {

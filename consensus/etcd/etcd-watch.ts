@@ -104,19 +104,23 @@ export class EtcdWatch implements Watch {
 
   /** Reports silence as a failure: after `openMs` until the watch is established, then after IDLE_TIMEOUT_MS. */
   #monitorLiveness(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
-    let lastMs = performance.now();
+    let lastAliveMs = performance.now();
     let timeoutMs = openMs;
     let probing = false;
     const markAlive = (): void => {
-      lastMs = performance.now();
+      lastAliveMs = performance.now();
     };
     const timer = setInterval(
       () => {
-        if (performance.now() - lastMs > timeoutMs) {
+        if (performance.now() - lastAliveMs > timeoutMs) {
           clearInterval(timer);
           stream.cancel();
           fail(new QuorumError('unavailable', 'the watch stream is silent'));
-        } else if (probing) void isResponsive(endpoint).then((alive) => alive && markAlive());
+        } else if (probing) {
+          void isResponsive(endpoint).then((alive) => {
+            if (alive) markAlive();
+          });
+        }
       },
       Math.min(PROBE_INTERVAL_MS, openMs),
     );

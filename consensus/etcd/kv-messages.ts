@@ -160,7 +160,7 @@ export function readKeyValue(reader: FieldReader): KeyValue {
     if (reader.number === 1) key = reader.text();
     else if (reader.number === 2) createRevision = reader.integer();
     else if (reader.number === 3) modRevision = reader.integer();
-    else if (reader.number === 5) value = reader.octets();
+    else if (reader.number === 5) value = reader.bytes();
     else if (reader.number === 6) lease = reader.integer();
   }
   return { key, value, createRevision, modRevision, lease };

@@ -146,18 +146,18 @@ export class FieldReader {
   }
 
   /** A view, not a copy. */
-  octets(): Uint8Array {
+  bytes(): Uint8Array {
     this.#expect(LENGTH_DELIMITED);
     return this.#take(Number(this.#varint()));
   }
 
   text(): string {
-    const { buffer, byteOffset, length } = this.octets();
+    const { buffer, byteOffset, length } = this.bytes();
     return Buffer.from(buffer, byteOffset, length).toString('utf8');
   }
 
   message(): FieldReader {
-    return new FieldReader(this.octets());
+    return new FieldReader(this.bytes());
   }
 
   #value(): bigint {

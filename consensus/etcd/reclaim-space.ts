@@ -22,26 +22,26 @@ export async function reclaimSpace(
   addresses: readonly string[],
   quotaBytes: number,
 ): Promise<ReclaimResult> {
-  const { responding, left } = await fetchStatuses(administration, addresses);
-  let newest = 0n;
-  for (const { status } of responding) if (status.revision > newest) newest = status.revision;
-  if (newest > 0n) await administration.compact(newest);
+  const { responding, left: unreachable } = await fetchStatuses(administration, addresses);
+  let newestRevision = 0n;
+  for (const { status } of responding) if (status.revision > newestRevision) newestRevision = status.revision;
+  if (newestRevision > 0n) await administration.compact(newestRevision);
   let beforeBytes = 0;
   let afterBytes = 0;
-  const full = new Set<bigint>();
+  const stillFull = new Set<bigint>();
   const leaderLast = [...responding].sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
   for (const { address, status } of leaderLast) {
     await administration.defragment(address);
     const { dbBytes } = await administration.status(address);
     beforeBytes += status.dbBytes;
     afterBytes += dbBytes;
-    if (dbBytes >= quotaBytes) full.add(status.memberId);
+    if (dbBytes >= quotaBytes) stillFull.add(status.memberId);
   }
-  const active = (await administration.alarms()).filter(
-    ({ kind, memberId }) => kind === 'no-space' && !full.has(memberId),
+  const clearableAlarms = (await administration.alarms()).filter(
+    ({ kind, memberId }) => kind === 'no-space' && !stillFull.has(memberId),
   );
-  for (const { memberId } of active) await administration.disarm(memberId, 'no-space');
-  return { beforeBytes, afterBytes, disarmed: active.length, left };
+  for (const { memberId } of clearableAlarms) await administration.disarm(memberId, 'no-space');
+  return { beforeBytes, afterBytes, disarmed: clearableAlarms.length, left: unreachable };
 }
 
 type RespondingMember = {
@@ -53,13 +53,13 @@ const isLeader = ({ status }: RespondingMember): boolean => status.leader === st
 
 async function fetchStatuses(administration: EtcdAdministration, addresses: readonly string[]) {
   const responding: RespondingMember[] = [];
-  const left: string[] = [];
+  const unreachable: string[] = [];
   for (const address of addresses) {
     try {
       responding.push({ address, status: await administration.status(address) });
     } catch {
-      left.push(address);
+      unreachable.push(address);
     }
   }
-  return { responding, left };
+  return { responding, left: unreachable };
 }

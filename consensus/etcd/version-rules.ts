@@ -74,12 +74,14 @@ export interface DataVersion {
 }
 
 /** Whether version `to` may run on a member's existing data. */
-export function checkUpgrade({ cluster, lastRun }: DataVersion, to: EtcdVersion): VersionVerdict {
+export function checkUpgrade({ cluster, lastRun }: DataVersion, target: EtcdVersion): VersionVerdict {
   const { major, minor } = cluster;
-  const label = `etcd ${formatEtcdVersion(to)} must not run on the data of etcd ${major}.${minor}`;
-  if (to.major !== major || to.minor < minor) return refused(`${label}: install ${major}.${minor} again`);
-  if (to.minor === minor || to.minor === lastRun?.minor) return FINE;
-  if (to.minor > minor + 1) return refused(`${label}: upgrade all members to ${major}.${minor + 1} first`);
+  const label = `etcd ${formatEtcdVersion(target)} must not run on the data of etcd ${major}.${minor}`;
+  if (target.major !== major || target.minor < minor)
+    return refused(`${label}: install ${major}.${minor} again`);
+  if (target.minor === minor || target.minor === lastRun?.minor) return FINE;
+  if (target.minor > minor + 1)
+    return refused(`${label}: upgrade all members to ${major}.${minor + 1} first`);
   const patchNeeded = PATCH_BEFORE_NEXT_MINOR.get(minor) ?? 0;
   const patchRun = lastRun?.minor === minor ? lastRun.patch : 0;
   if (patchRun < patchNeeded)

@@ -87,7 +87,7 @@ function* readRecords(segment: Buffer): Generator<WalRecord> {
       while (reader.next()) {
         if (reader.number === 1) type = reader.integer();
         else if (reader.number === 2) crc = Number(reader.unsigned());
-        else if (reader.number === 3) data = reader.octets();
+        else if (reader.number === 3) data = reader.bytes();
       }
     } catch (error) {
       if (error instanceof ProtobufError) return;

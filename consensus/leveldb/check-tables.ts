@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listLiveTables } from './manifest.ts';
-import { tableProblem } from './table.ts';
+import { findTableProblem } from './table.ts';
 
 /** Describes the first damaged file; empty if all are intact. `throttle` is awaited after each file, as in the scrub. */
 export async function findTablesProblem(
@@ -25,7 +25,7 @@ export async function findTablesProblem(
 
 async function findFileProblem(folder: string, name: string): Promise<string> {
   try {
-    return tableProblem(await readFile(join(folder, name)));
+    return findTableProblem(await readFile(join(folder, name)));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     // A compaction may have replaced it since the list was read.

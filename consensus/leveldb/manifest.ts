@@ -75,17 +75,17 @@ function applyEdit(edit: Buffer, live: Set<number>): void {
     if (tag === TAG.comparator) skipText();
     else if (NUMBER_TAGS.includes(tag)) readNumber();
     else if (tag === TAG.compactPointer) {
-      readNumber();
-      skipText();
+      readNumber(); // Level.
+      skipText(); // Key.
     } else if (tag === TAG.deletedFile) {
-      readNumber();
+      readNumber(); // Level.
       live.delete(readNumber());
     } else if (tag === TAG.newFile) {
-      readNumber();
+      readNumber(); // Level.
       live.add(readNumber());
-      readNumber();
-      skipText();
-      skipText();
+      readNumber(); // File size.
+      skipText(); // Smallest key.
+      skipText(); // Largest key.
     } else throw new RangeError(`manifest: tag ${tag}`);
   }
 }

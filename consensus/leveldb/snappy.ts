@@ -21,7 +21,8 @@ export function uncompressSnappy(data: Uint8Array): Uint8Array {
   let filled = 0;
   while (position < data.length) {
     const tag = data[position++]!;
-    const kind = tag & 3;
+    const kind = tag & 3; // 0: a literal. 1, 2 and 3: a copy with an offset of 1, 2 and 4 bytes.
+
     if (kind === 0) {
       const [bytes, from] = literalLength(data, position, tag >> 2);
       if (from + bytes > data.length || filled + bytes > length) throw new RangeError('snappy: literal');

@@ -14,13 +14,13 @@ const HANDLES_BYTES = 40;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const SNAPPY = 1;
 
-interface Handle {
+interface BlockHandle {
   readonly offset: number;
   readonly size: number;
 }
 
 /** Describes the damage; empty if the table is intact. */
-export function tableProblem(file: Buffer): string {
+export function findTableProblem(file: Buffer): string {
   try {
     checkTable(file);
     return '';
@@ -49,13 +49,13 @@ function checkTable(file: Buffer): void {
   if (next !== footerOffset) throw new RangeError(`unexpected bytes between ${next} and the footer`);
 }
 
-function readHandle(bytes: Uint8Array, position: number): [Handle, number] {
+function readHandle(bytes: Uint8Array, position: number): [BlockHandle, number] {
   const [offset, sizeOffset] = readVarint(bytes, position);
   const [size, end] = readVarint(bytes, sizeOffset);
   return [{ offset, size }, end];
 }
 
-function verifyChecksum(file: Buffer, { offset, size }: Handle): void {
+function verifyChecksum(file: Buffer, { offset, size }: BlockHandle): void {
   const end = offset + size;
   if (end + TRAILER_BYTES > file.length) throw new RangeError(`block at ${offset} beyond the file`);
   if (maskedCrc32c(file, offset, end + 1) !== file.readUInt32LE(end + 1)) {
@@ -63,7 +63,7 @@ function verifyChecksum(file: Buffer, { offset, size }: Handle): void {
   }
 }
 
-function readBlock(file: Buffer, handle: Handle): Uint8Array {
+function readBlock(file: Buffer, handle: BlockHandle): Uint8Array {
   verifyChecksum(file, handle);
   const end = handle.offset + handle.size;
   const stored = file.subarray(handle.offset, end);

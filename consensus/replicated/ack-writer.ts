@@ -2,12 +2,13 @@
  * Publishes how much of the log is durable on this gateway, as `ack/<node>`. The trimmer waits for it, and in a pair so
  * do the voter's appends. A pair is a cluster of two gateways: one votes and the other is its standby.
  */
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { LogClock } from '../checkpoints.ts';
 import type { Head } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { ackKey, encodeAck } from './quorum-keys.ts';
 
-const RENEW_MS = 3_600_000; // An unchanged ack is rewritten as a sign of life. After seven days of silence a gateway counts as gone.
+const RENEW_MS = HOUR_MS; // An unchanged ack is rewritten as a sign of life. After seven days of silence a gateway counts as gone.
 
 export interface AckPorts {
   readonly quorum: KeyValueQuorum;
@@ -24,7 +25,7 @@ export class AckWriter {
   #ackedMs = 0;
   #running: Promise<void> | null = null;
   #rerunRequested = false;
-  #cancel: (() => void) | null = null;
+  #cancelTimer: (() => void) | null = null;
   #closed = false;
 
   constructor(ports: AckPorts) {
@@ -35,7 +36,7 @@ export class AckWriter {
   start(): void {
     const tick = (): void => {
       void this.write();
-      this.#cancel = this.#ports.clock.after(this.#ports.intervalMs, tick);
+      this.#cancelTimer = this.#ports.clock.schedule(this.#ports.intervalMs, tick);
     };
     tick();
   }
@@ -51,7 +52,7 @@ export class AckWriter {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#cancel?.();
+    this.#cancelTimer?.();
     await this.#running;
   }
 

@@ -22,10 +22,11 @@ export const INLINE_BODY_BYTES_MAX = 64 * 1024;
 export const LARGE_GROUP_BODY_BYTES_MAX = 2 * 1024;
 const CHUNK_BYTES = 512 * 1024;
 const BODY_BYTES_MAX = 2 * 1024 * 1024; // The maximum payload and reason, plus a margin.
-const WHOLE = 1;
-const SHORT = 2;
+const INLINE_FORM = 1;
+const SHORT_FORM = 2;
 const DIGEST_BYTES = 32;
-const SHORT_BYTES = 1 + DIGEST_BYTES + 4;
+const SIGNATURE_BYTES = 64;
+const SHORT_HEADER_BYTES = 1 + DIGEST_BYTES + 4;
 
 /** Identifies the blob that holds the body of a short form. */
 export interface BlobRef {
@@ -38,12 +39,12 @@ export function bodyBytes(event: StoredEvent): number {
 }
 
 export function encodeInlineValue(sealed: SealedEvent): Uint8Array {
-  return Buffer.concat([Buffer.of(WHOLE), sealed.record]);
+  return Buffer.concat([Buffer.of(INLINE_FORM), sealed.record]);
 }
 
 export function encodeShortValue({ event }: SealedEvent, body: Uint8Array): Uint8Array {
-  const header = Buffer.alloc(SHORT_BYTES);
-  header[0] = SHORT;
+  const header = Buffer.alloc(SHORT_HEADER_BYTES);
+  header[0] = SHORT_FORM;
   header.set(hash('sha256', body, 'buffer'), 1);
   header.writeUInt32BE(body.length, 1 + DIGEST_BYTES);
   const bare = encodeCanonical({ ...event, reason: '', payload: new Uint8Array() });
@@ -82,7 +83,7 @@ export function blobChunkKeys(blob: BlobRef): string[] {
 
 /** The blob that a value refers to; null if it has none or is malformed. */
 export function parseBlobRef(value: Uint8Array): BlobRef | null {
-  if (value[0] !== SHORT || value.length <= SHORT_BYTES) return null;
+  if (value[0] !== SHORT_FORM || value.length <= SHORT_HEADER_BYTES) return null;
   const data = Buffer.from(value.buffer, value.byteOffset, value.length);
   const bytes = data.readUInt32BE(1 + DIGEST_BYTES);
   if (bytes === 0 || bytes > BODY_BYTES_MAX) return null;
@@ -93,11 +94,11 @@ export function parseBlobRef(value: Uint8Array): BlobRef | null {
 export function decodeEventValue(value: Uint8Array, body: Buffer | null): Buffer | null {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   // The quorum holds only originals. A redacted record would let anyone who can write to it choose the content.
-  if (bytes[0] === WHOLE) return isRedactedRecord(bytes.subarray(1)) ? null : bytes.subarray(1);
+  if (bytes[0] === INLINE_FORM) return isRedactedRecord(bytes.subarray(1)) ? null : bytes.subarray(1);
   const blob = parseBlobRef(value);
   if (!blob || !body || hash('sha256', body) !== blob.sha256) return null;
   try {
-    const event = decodeRecord(bytes.subarray(SHORT_BYTES));
+    const event = decodeRecord(bytes.subarray(SHORT_HEADER_BYTES));
     const [id, reason, payload] = splitBody(body);
     if (id.toString('utf8') !== event.id) return null;
     const canonical = encodeCanonical({ ...event, reason: reason.toString('utf8'), payload });
@@ -110,8 +111,8 @@ export function decodeEventValue(value: Uint8Array, body: Buffer | null): Buffer
 
 /** The unverified event hash in a value; null if the value is too short. */
 export function extractEventHash(value: Uint8Array): Uint8Array | null {
-  const trailerBytes = DIGEST_BYTES + 64;
-  return value.length <= trailerBytes ? null : value.subarray(-trailerBytes, -64);
+  const trailerBytes = DIGEST_BYTES + SIGNATURE_BYTES;
+  return value.length <= trailerBytes ? null : value.subarray(-trailerBytes, -SIGNATURE_BYTES);
 }
 
 function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {

@@ -37,7 +37,7 @@ export interface ImportPorts {
  */
 export async function importRecords(ports: ImportPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
   const { local, keys, onStored, changesKeys } = ports;
-  const store = levelReplicaStore(local.files);
+  const store = levelReplicaStore(local.levelStore);
   const applier = new Applier(store, new StreamVersions(), onStored);
   const verify = (event: StoredEvent): Promise<boolean> => verifySignature(event, keys);
   const shouldContinue = (): boolean => true;
@@ -47,7 +47,7 @@ export async function importRecords(ports: ImportPorts, records: AsyncIterable<U
   );
 }
 
-/** Holds back a redacted record and all later ones until its redaction event has come, since no other source has it. */
+/** Holds back a redacted record and all later ones until its redaction event has arrived, since no other source has it. */
 async function* bufferUntilRedacted(records: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const buffered: Uint8Array[] = [];
   let awaitedPosition = 0n;
@@ -72,7 +72,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     quorum,
     clock,
     timing,
-    store: levelReplicaStore(local.files),
+    store: levelReplicaStore(local.levelStore),
     peers: { segments: noSegments },
     verify: (event) => verifySignature(event, keys),
     decodeNext: decodeNextEvent,
@@ -85,8 +85,8 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     signer,
     keys,
     clock,
-    store: local.files,
-    local: new VaultSpace(local.files),
+    store: local.levelStore,
+    local: new VaultSpace(local.levelStore),
     timeoutMs: timing.txnTimeoutMs,
   });
   try {

@@ -81,14 +81,14 @@ export class PendingAppends {
     const rejected = new Set(appends);
     for (const pending of rejected) {
       const isInDoubt = this.#inDoubt.delete(pending);
-      pending.reject(isInDoubt ? unresolved('no clear answer from the quorum') : error);
+      pending.reject(isInDoubt ? unresolvedError('no clear answer from the quorum') : error);
     }
     this.#waiting = this.#waiting.filter((pending) => !rejected.has(pending));
   }
 
   /** For appends that the quorum committed but that cannot be read locally. */
-  leaveUnresolved(reason: string): void {
-    for (const pending of this.#waiting) pending.reject(unresolved(reason));
+  rejectAsUnresolved(reason: string): void {
+    for (const pending of this.#waiting) pending.reject(unresolvedError(reason));
     this.clearDoubt(this.#waiting);
     this.#waiting = [];
   }
@@ -100,6 +100,6 @@ export class PendingAppends {
   }
 }
 
-function unresolved(reason: string): LogError {
+function unresolvedError(reason: string): LogError {
   return new LogError('unresolved', `${reason}; retry with the same ids`);
 }

@@ -75,6 +75,7 @@ export class QuorumEvents {
   async loadRecord({ value }: KeyValue): Promise<Buffer | null> {
     const blob = parseBlobRef(value);
     if (!blob) return decodeEventValue(value, null);
+    // A body has fewer than ten chunks, so this range covers them all.
     const range = { key: blobChunkKey(blob, 0), end: keyAfter(blobChunkKey(blob, 9)) };
     const { values } = await this.#quorum.range(range, { timeoutMs: this.#timeoutMs });
     const keys = new Set(blobChunkKeys(blob));

@@ -92,7 +92,7 @@ export class QuorumTail {
     if (revision !== null && !this.#watch) this.#startWatch(revision + 1n);
     await this.advance();
     await tamper.check();
-    if (!this.#closed) this.#cancelPoll = clock.after(pollMs, () => void this.#poll());
+    if (!this.#closed) this.#cancelPoll = clock.schedule(pollMs, () => void this.#poll());
   }
 
   #startWatch(from: bigint): void {
@@ -118,7 +118,7 @@ export class QuorumTail {
       } else {
         const position = parsePosition(value.key, EVENTS);
         if (position === null) continue;
-        if (position <= store.head.position) tamper.suspect(position, value);
+        if (position <= store.head.position) tamper.markSuspect(position, value);
         else if (type === 'put') events.addToBuffer(position, value);
       }
     }
@@ -129,7 +129,8 @@ export class QuorumTail {
     while (this.#rerunRequested && !this.#closed) {
       this.#rerunRequested = false;
       try {
-        while (!this.#closed && (await this.#step()));
+        let hasAdvanced = true;
+        while (hasAdvanced && !this.#closed) hasAdvanced = await this.#step();
       } catch (error) {
         // If the quorum does not respond or the store rejects writes, the next poll retries.
         if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
@@ -208,7 +209,7 @@ export class QuorumTail {
     }
     if (store.head.position > local.position) {
       this.#blocked = null;
-      this.#ports.tamper.suspect(next, null); // Unless it is below the floor, the quorum should have had it.
+      this.#ports.tamper.markSuspect(next, null); // Unless it is below the floor, the quorum should have had it.
       return true;
     }
     const isTrimmed = view.floor !== null && next <= view.floor.position;

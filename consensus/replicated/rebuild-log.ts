@@ -103,9 +103,9 @@ async function copyEvents(
     const { position } = store.state;
     if (position >= target.position) return;
     const range = { gte: eventKey(position + 1n), lte: eventKey(target.position) };
-    const records = await readOr(() => local.values(range, CHUNK_EVENTS), []);
-    const suspect = distrusted === null ? -1 : Number(distrusted - position - 1n);
-    const trusted = suspect < 0 ? records : records.slice(0, suspect);
+    const records = await readOrFallback(() => local.values(range, CHUNK_EVENTS), []);
+    const distrustedIndex = distrusted === null ? -1 : Number(distrusted - position - 1n);
+    const trusted = distrustedIndex < 0 ? records : records.slice(0, distrustedIndex);
     if ((await appendVerified(store, trusted)) < records.length || records.length === 0) return;
   }
 }
@@ -151,11 +151,11 @@ async function appendVerified(store: LevelStore, records: readonly Buffer[]): Pr
 async function copySideEntries(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
   const chunks = local.scan(sideRange(space), SIDE_ENTRIES);
   for (;;) {
-    const next = await readOr(() => chunks.next(), { done: true as const, value: undefined });
+    const next = await readOrFallback(() => chunks.next(), { done: true as const, value: undefined });
     if (next.done) return;
     const side: SideChange[] = [];
     for (const [key, stored] of next.value) {
-      const value = await readOr(async () => decodeSideEntry(key, stored), null);
+      const value = await readOrFallback(async () => decodeSideEntry(key, stored), null);
       if (value) side.push({ space, key, value });
     }
     await store.write(async () => ({ change: { events: [], side }, result: undefined }));
@@ -163,7 +163,7 @@ async function copySideEntries(store: LevelStore, local: LevelDatabase, space: S
 }
 
 /** Returns `fallback` if LevelDB or a checksum reports damage. */
-async function readOr<T>(read: () => Promise<T>, fallback: T): Promise<T> {
+async function readOrFallback<T>(read: () => Promise<T>, fallback: T): Promise<T> {
   try {
     return await read();
   } catch (error) {

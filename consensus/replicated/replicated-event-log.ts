@@ -47,7 +47,7 @@ export interface ReplicatedLogOptions extends LevelLogOptions {
   /** True for an event that may change the key ring. Later events are verified only after `onStored` has seen it. */
   readonly changesKeys?: (event: Pick<StoredEvent, 'stream'>) => boolean;
   /** Set on the only voter of a pair, whose appends wait for the standby. */
-  readonly ackWait?: StandbyOptions;
+  readonly waitForStandby?: StandbyOptions;
   /** Set on the standby of a pair, which acknowledges immediately because the voter waits for it. */
   readonly ackImmediately?: boolean;
   readonly timing?: Partial<ReplicationTiming>;
@@ -69,7 +69,7 @@ export class ReplicatedEventLog extends LevelLog {
 
   private constructor(options: ReplicatedLogOptions, parts: LevelLogParts, repairPorts: RepairPorts) {
     super(options, parts);
-    const { quorum, clusterId, signer, keys, ackWait, clock = SYSTEM_CLOCK } = options;
+    const { quorum, clusterId, signer, keys, waitForStandby, clock = SYSTEM_CLOCK } = options;
     const { store } = parts;
     const timing = { ...REPLICATION_TIMING, ...options.timing };
     const { timeoutMs } = repairPorts;
@@ -112,7 +112,9 @@ export class ReplicatedEventLog extends LevelLog {
     const vault = { quorum, clusterId, signer, keys, timeoutMs, local: new VaultSpace(store) };
     this.vault = new ReplicatedVault(vault);
     this.#mirror = new VaultMirror({ ...vault, store, clock });
-    this.#standbyGate = ackWait ? new StandbyAckGate({ ...ackWait, quorum, clock, timeoutMs }) : null;
+    this.#standbyGate = waitForStandby
+      ? new StandbyAckGate({ ...waitForStandby, quorum, clock, timeoutMs })
+      : null;
   }
 
   /** Throws `log-damaged` if LevelDB cannot open its files and no other gateway is available to repair from. */
@@ -170,7 +172,7 @@ export class ReplicatedEventLog extends LevelLog {
   }
 
   /** Scrubs like a single gateway, then repairs any damage from the other gateways. */
-  override async scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
+  override async scrub(options: { throttled: boolean }): Promise<ScrubReport> {
     const report = await super.scrub(options);
     if (!report.damage) return report;
     const repaired = await this.#repair();
@@ -186,7 +188,7 @@ export class ReplicatedEventLog extends LevelLog {
     await this.#acks.close();
     await this.#mirror.close();
     this.closing.abort();
-    await this.purging.close();
+    await this.purger.close();
     await this.store.close();
   }
 
@@ -206,9 +208,9 @@ export class ReplicatedEventLog extends LevelLog {
   #watchDamage(): void {
     const check = (): void => {
       if (this.store.damage) void this.#repair();
-      this.#cancelRepair = this.#clock.after(REPAIR_INTERVAL_MS, check);
+      this.#cancelRepair = this.#clock.schedule(REPAIR_INTERVAL_MS, check);
     };
-    this.#cancelRepair = this.#clock.after(REPAIR_INTERVAL_MS, check);
+    this.#cancelRepair = this.#clock.schedule(REPAIR_INTERVAL_MS, check);
   }
 
   async #repair(): Promise<string> {
@@ -226,7 +228,7 @@ export class ReplicatedEventLog extends LevelLog {
       standbyGate && !standbyGate.isStandbyAlive
         ? `the standby is away; ${standbyGate.unreplicatedEvents} events are stored on this gateway only`
         : '';
-    return [this.#replica.tamper.warning, this.#mirror.tamperWarning, this.purging.warning, standbyWarning]
+    return [this.#replica.tamper.warning, this.#mirror.tamperWarning, this.purger.warning, standbyWarning]
       .filter((text) => text !== '')
       .join('; ');
   }

@@ -88,8 +88,8 @@ export class ReplicatedSequencer {
   /** True for an event of the group in flight. We have just signed it, so it needs no verification. */
   isOwn({ position, hash }: StoredEvent): boolean {
     const first = this.#sent[0]?.event.position;
-    const own = first === undefined ? undefined : this.#sent[Number(position - first)];
-    return own !== undefined && Buffer.compare(own.event.hash, hash) === 0;
+    const sentEvent = first === undefined ? undefined : this.#sent[Number(position - first)];
+    return sentEvent !== undefined && Buffer.compare(sentEvent.event.hash, hash) === 0;
   }
 
   /** Stops retrying and waits for the pending appends to settle. */
@@ -188,8 +188,8 @@ export class ReplicatedSequencer {
     } catch (error) {
       const code = error instanceof QuorumError ? error.code : null;
       if (code !== 'unclear' && code !== 'no-space') throw error;
-      const own = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
-      const sent = own.map(({ pending }) => pending);
+      const newAppends = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
+      const sent = newAppends.map(({ pending }) => pending);
       const newlyInDoubt = this.#pending.markInDoubt(sent, attempt.head.revision);
       if (code === 'unclear') throw error;
       return this.#onNoSpace(attempt, newlyInDoubt, error as QuorumError);
@@ -210,7 +210,7 @@ export class ReplicatedSequencer {
       await applier.apply(sealed);
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
-      this.#pending.leaveUnresolved(`recorded by the quorum, but not here: ${error.message}`);
+      this.#pending.rejectAsUnresolved(`recorded by the quorum, but not here: ${error.message}`);
       return;
     }
     this.#pending.settle(validations);
@@ -221,14 +221,14 @@ export class ReplicatedSequencer {
   /** Another gateway appended first. Its events are in the response. */
   async #onConflict({ head }: Attempt, { results }: TxnResult): Promise<void> {
     const { view, events, tail } = this.#ports;
-    const [found, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
+    const [currentHead, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
     for (const value of missed ?? []) {
       const position = parsePosition(value.key, EVENTS);
       if (position !== null) events.addToBuffer(position, value);
     }
-    if (found?.[0]) view.observeHead(found[0]);
+    if (currentHead?.[0]) view.observeHead(currentHead[0]);
     // The head is unchanged, so the generation changed or a blob was deleted.
-    if (found?.[0]?.modRevision === head.revision) {
+    if (currentHead?.[0]?.modRevision === head.revision) {
       this.#blobs.reset();
       await view.refresh();
     }
@@ -287,6 +287,6 @@ export class ReplicatedSequencer {
   }
 
   #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#ports.clock.after(delayMs, resolve));
+    return new Promise((resolve) => this.#ports.clock.schedule(delayMs, resolve));
   }
 }

@@ -41,13 +41,13 @@ export class ReplicatedVault implements VaultStore {
     checkName(name);
     const localValue = await this.#getLocal(name);
     if (localValue) return localValue;
-    const entry = await this.#asLogError(() => this.#find(name));
+    const entry = await this.#withLogErrors(() => this.#find(name));
     return entry ? this.#decodeValue(entry) : null;
   }
 
   async put(name: string, value: Uint8Array, options: { onlyIfAbsent?: boolean } = {}): Promise<Uint8Array> {
     checkName(name);
-    const stored = await this.#asLogError(() =>
+    const stored = await this.#withLogErrors(() =>
       this.#withRetries(() => this.#putOnce(name, value, options.onlyIfAbsent ?? false)),
     );
     await this.#ports.local.put(name, stored);
@@ -56,7 +56,9 @@ export class ReplicatedVault implements VaultStore {
 
   async replace(name: string, from: Uint8Array, to: Uint8Array): Promise<boolean> {
     checkName(name);
-    const stored = await this.#asLogError(() => this.#withRetries(() => this.#replaceOnce(name, from, to)));
+    const stored = await this.#withLogErrors(() =>
+      this.#withRetries(() => this.#replaceOnce(name, from, to)),
+    );
     if (stored !== 'replaced') return false;
     const checksum = entryChecksum(name, from);
     await this.#ports.local.put(LOCAL_ERASURE_PREFIX + checksum, this.#createErasure(checksum));
@@ -70,7 +72,7 @@ export class ReplicatedVault implements VaultStore {
 
   async delete(name: string): Promise<void> {
     checkName(name);
-    const erasures = await this.#asLogError(() => this.#withRetries(() => this.#eraseOnce(name)));
+    const erasures = await this.#withLogErrors(() => this.#withRetries(() => this.#eraseOnce(name)));
     // Store the erasures first, so that a generation starting at this moment has them too.
     for (const { checksum, value } of erasures)
       await this.#ports.local.put(LOCAL_ERASURE_PREFIX + checksum, value);
@@ -96,13 +98,17 @@ export class ReplicatedVault implements VaultStore {
   }
 
   /** Records an erasure for the old value, so that a gateway that was offline cannot restore it. */
-  async #replaceOnce(name: string, from: Uint8Array, to: Uint8Array): Promise<'replaced' | 'other' | null> {
+  async #replaceOnce(
+    name: string,
+    from: Uint8Array,
+    to: Uint8Array,
+  ): Promise<'replaced' | 'mismatch' | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
     const current = found && this.#decodeValue(found);
-    if (!found || !current) return 'other';
+    if (!found || !current) return 'mismatch';
     if (Buffer.compare(current, to) === 0) return 'replaced';
-    if (Buffer.compare(current, from) !== 0) return 'other';
+    if (Buffer.compare(current, from) !== 0) return 'mismatch';
     const oldChecksum = entryChecksum(name, from);
     const erasureRecord = { key: erasureKey(entryChecksum(name, to)), createRevision: 0n };
     const success: Operation[] = [
@@ -172,7 +178,7 @@ export class ReplicatedVault implements VaultStore {
     }
   }
 
-  async #asLogError<T>(run: () => Promise<T>): Promise<T> {
+  async #withLogErrors<T>(run: () => Promise<T>): Promise<T> {
     try {
       return await run();
     } catch (error) {

@@ -29,7 +29,7 @@ export class StandbyAckGate {
   #isAlive = true; // Assumed until the first poll.
   #unreplicatedEvents = 0n;
   #polling: Promise<void> | null = null;
-  #cancel: (() => void) | null = null;
+  #cancelPoll: (() => void) | null = null;
   #closed = false;
 
   constructor(ports: StandbyGatePorts) {
@@ -60,7 +60,7 @@ export class StandbyAckGate {
 
   close(): void {
     this.#closed = true;
-    this.#cancel?.();
+    this.#cancelPoll?.();
     for (const watch of this.#watches.values()) watch.stop();
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
@@ -75,8 +75,8 @@ export class StandbyAckGate {
   async #readStandby(): Promise<void> {
     const { quorum, standby, clock, timeoutMs } = this.#ports;
     const keys = [ackKey(standby), `alive/${standby}`];
-    this.#cancel?.();
-    for (const key of keys) this.#follow(key);
+    this.#cancelPoll?.();
+    for (const key of keys) this.#watchKey(key);
     try {
       const success = keys.map((key) => ({ type: 'range' as const, key }));
       const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
@@ -89,12 +89,12 @@ export class StandbyAckGate {
       if (!(error instanceof QuorumError)) throw error;
     }
     if (this.#waiting.length > 0 && !this.#closed) {
-      this.#cancel = clock.after(POLL_MS, () => void this.#poll());
+      this.#cancelPoll = clock.schedule(POLL_MS, () => void this.#poll());
     }
   }
 
   /** The watch only signals that something changed. The next poll reads the actual state. */
-  #follow(key: string): void {
+  #watchKey(key: string): void {
     if (this.#watches.has(key) || this.#closed) return;
     const watch = this.#ports.quorum.watch({ key }, (changes) => {
       for (const { type, value } of changes) {

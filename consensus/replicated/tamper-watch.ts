@@ -1,7 +1,7 @@
 /**
  * Detects events above the floor that were altered or deleted in the quorum after this gateway stored them. etcd has no
  * append-only permission, so the gateways watch for tampering, report it and restore the events from their own verified
- * logs. An event that is redacted locally cannot be restored, and is fetched from a gateway by whoever lacks it. The
+ * logs. An event that is redacted locally cannot be restored, so a gateway that lacks it fetches it from a peer. The
  * quorum is etcd, and the floor is the last event trimmed from it.
  */
 import { encodeRecord } from '../event-codec.ts';
@@ -52,7 +52,7 @@ export class TamperWatch {
   }
 
   /** Flags a reported change to an event that is already stored locally. `value` is the reported value, or null to read it. */
-  suspect(position: Position, value: KeyValue | null): void {
+  markSuspect(position: Position, value: KeyValue | null): void {
     if (value && this.#verifiedRevisions.get(position) === value.modRevision) return;
     if (this.#suspects.size < SUSPECTS_MAX) this.#suspects.set(position, value);
     void this.check();
@@ -95,12 +95,12 @@ export class TamperWatch {
       for (const { key } of response.values) {
         const position = parsePosition(key, EVENTS);
         if (position === null) continue;
-        for (; next < position; next += 1n) this.suspect(next, null);
+        for (; next < position; next += 1n) this.markSuspect(next, null);
         next = position + 1n;
       }
       more = response.more;
     }
-    for (; next < parsePosition(end, EVENTS)!; next += 1n) this.suspect(next, null);
+    for (; next < parsePosition(end, EVENTS)!; next += 1n) this.markSuspect(next, null);
   }
 
   async #checkAll(): Promise<void> {

@@ -6,6 +6,7 @@
  * The floor is raised before anything is deleted, so a reader that misses an event sees the floor and fetches it from a
  * gateway.
  */
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Head, Position } from '../event-log.ts';
 import {
   type Compare,
@@ -33,7 +34,7 @@ import {
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
 const RETAINED_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
-const UNRESPONSIVE_MS = 7 * 24 * 60 * 60 * 1000; // A gateway that is silent for longer must catch up from a peer.
+const UNRESPONSIVE_MS = 7 * DAY_MS; // A gateway that is silent for longer must catch up from a peer.
 const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
 /** The inputs that determine how much of the log the quorum retains. */
@@ -75,17 +76,17 @@ export interface TrimReport extends Omit<TrimState, 'head'> {
 export async function trimLog(options: TrimOptions): Promise<TrimReport> {
   const plan = await planTrim(options);
   if (!plan) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
-  const { floor, next, heldBy } = plan;
-  const canRaise = next.position > floor.position;
-  if (canRaise && !(await raiseFloor(plan.floorValue, next, options))) {
+  const { floor, nextFloor, heldBy } = plan;
+  const canRaise = nextFloor.position > floor.position;
+  if (canRaise && !(await raiseFloor(plan.floorValue, nextFloor, options))) {
     return { floor: floor.position, removed: 0, heldBy: 'another gateway is trimming' };
   }
-  const { position: lowest } = canRaise ? next : floor;
-  const removed = await removeUpTo(lowest, options);
-  await removeOldCheckpoints(lowest, options);
-  await removeOrphans(lowest, options);
+  const { position: newFloor } = canRaise ? nextFloor : floor;
+  const removed = await removeUpTo(newFloor, options);
+  await removeOldCheckpoints(newFloor, options);
+  await removeOrphans(newFloor, options);
   if (options.compact && removed > 0) await compactAll(options);
-  return { floor: lowest, removed, heldBy };
+  return { floor: newFloor, removed, heldBy };
 }
 
 /** Reports what the quorum retains and why, without changing it. Returns null if that cannot be read. */
@@ -100,7 +101,7 @@ interface TrimPlan {
   readonly floor: Head;
   readonly floorValue: KeyValue;
   /** The new floor; position 0 if the floor cannot be raised. */
-  readonly next: Head;
+  readonly nextFloor: Head;
   readonly heldBy: string;
 }
 
@@ -120,13 +121,13 @@ async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
     acks ?? [],
     containsRedacted ? { ...rules, retainedEvents: 0n } : rules,
   );
-  const next = await findNewFloor(limit.position, floor.position, rules);
-  const waitsForCheckpoint = limit.position > floor.position && next.position < limit.position;
+  const nextFloor = await findNewFloor(limit.position, floor.position, rules);
+  const waitsForCheckpoint = limit.position > floor.position && nextFloor.position < limit.position;
   return {
     head,
     floor,
     floorValue,
-    next,
+    nextFloor,
     heldBy: waitsForCheckpoint ? 'the newest checkpoint of a majority' : limit.heldBy,
   };
 }
@@ -149,8 +150,8 @@ function computeTrimLimit(
 
 /** The newest checkpoint up to the limit for which a majority of the gateways signed the same hash. */
 async function findNewFloor(limit: Position, floor: Position, options: TrimRules): Promise<Head> {
-  const none = { position: 0n, hash: new Uint8Array(), generation: 0 };
-  if (limit <= floor) return none;
+  const noFloor = { position: 0n, hash: new Uint8Array(), generation: 0 };
+  if (limit <= floor) return noFloor;
   const range = { key: checkpointKey(floor + 1n), end: checkpointKey(limit + 1n) };
   const { values } = await options.quorum.range(range, options);
   for (const { key, value } of [...values].reverse()) {
@@ -164,7 +165,7 @@ async function findNewFloor(limit: Position, floor: Position, options: TrimRules
     if (first && agreeing.length * 2 > options.gateways.length && (await matchesQuorum(first, options)))
       return first;
   }
-  return none;
+  return noFloor;
 }
 
 /** A checkpoint can become the floor only if it matches the event in the quorum. */
@@ -174,11 +175,11 @@ async function matchesQuorum({ position, hash }: Head, { quorum, timeoutMs }: Tr
   return found !== undefined && found !== null && Buffer.compare(found, hash) === 0;
 }
 
-async function raiseFloor(floor: KeyValue, next: Head, options: TrimOptions): Promise<boolean> {
+async function raiseFloor(floor: KeyValue, nextFloor: Head, options: TrimOptions): Promise<boolean> {
   const { succeeded } = await fencedTxn(
     options,
     [{ key: FLOOR, modRevision: floor.modRevision }],
-    [{ type: 'put', key: FLOOR, value: encodeHead(next) }],
+    [{ type: 'put', key: FLOOR, value: encodeHead(nextFloor) }],
   );
   return succeeded;
 }

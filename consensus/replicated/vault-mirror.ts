@@ -8,6 +8,7 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { LogClock } from '../checkpoints.ts';
 import { LogError } from '../event-log.ts';
 import { type KeyValue, prefixEnd, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
@@ -26,7 +27,7 @@ import {
   VAULT,
 } from './vault-entry.ts';
 
-const COMPARE_INTERVAL_MS = 3_600_000; // A change that the watch missed is repaired within the hour.
+const COMPARE_INTERVAL_MS = HOUR_MS; // A change that the watch missed is repaired within the hour.
 const RETRY_MS = 2000;
 const PAGE_KEYS = 500; // A wrapped key is a few hundred bytes.
 const RANGE = { key: VAULT, end: prefixEnd(VAULT) };
@@ -40,7 +41,7 @@ export class VaultMirror {
   readonly #ports: MirrorPorts;
   #watch: Watch | null = null;
   readonly #lock = new Lock();
-  #cancel: (() => void) | null = null;
+  #cancelTimer: (() => void) | null = null;
   #closed = false;
   #tamperWarning = '';
   /** Checksums from newly received erasures whose entries have not been searched for yet. */
@@ -62,14 +63,14 @@ export class VaultMirror {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#cancel?.();
+    this.#cancelTimer?.();
     this.#watch?.stop();
     await this.#lock.idle();
   }
 
   async #compareAndFollow(): Promise<void> {
     if (this.#closed) return;
-    this.#cancel?.();
+    this.#cancelTimer?.();
     let nextMs = COMPARE_INTERVAL_MS;
     try {
       const { revision } = await this.#ports.quorum.range({ key: VAULT }, this.#ports);
@@ -83,8 +84,8 @@ export class VaultMirror {
   }
 
   #schedule(delayMs: number): void {
-    this.#cancel?.();
-    this.#cancel = this.#ports.clock.after(
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#ports.clock.schedule(
       delayMs,
       () => void this.#serially(() => this.#compareAndFollow()),
     );

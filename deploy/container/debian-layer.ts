@@ -1,7 +1,7 @@
 /** The base layer of the image: a minimal Debian that can run Node, plus etcd and an init. It contains no Sealgate files. */
 import { execFileSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
-import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
+import { SUITE, SUITE_RELEASE_EPOCH } from '../debian/debian-release.ts';
 
 /** High enough not to match a user on the host. It owns existing volumes, so it must never change. */
 export const USER_ID = 10025;
@@ -14,7 +14,7 @@ const HOOKS = [
   `chroot "$1" useradd --uid ${USER_ID} --gid ${USER_ID} --home-dir ${VOLUME} --shell /usr/sbin/nologin --no-log-init sealgate`,
   // A new named volume inherits its owner from this folder.
   `chroot "$1" install -d -o sealgate -g sealgate -m 0700 ${VOLUME}`,
-  // The first two are copied from the build machine.
+  // mmdebstrap copies `hostname` and `resolv.conf` from the build machine.
   'rm -rf "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/var/lib/etcd',
   'find "$1" -xdev -type f -perm /6000 -exec chmod ug-s {} +',
 ];
@@ -36,7 +36,7 @@ export function buildDebianLayer(file: string): void {
       tempFile,
     ],
     {
-      env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
+      env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_RELEASE_EPOCH) },
       stdio: ['ignore', 'ignore', 'inherit'],
     },
   );

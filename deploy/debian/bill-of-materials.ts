@@ -30,7 +30,7 @@ export interface Sbom {
 }
 
 /** A third-party component of the package. */
-export interface ThirdPartyPart {
+export interface ThirdPartyComponent {
   readonly ref: string;
   readonly type: Component['type'];
   readonly name: string;
@@ -55,7 +55,11 @@ export const SBOM_PATH = 'usr/share/doc/sealgate/sbom.cdx.json';
 const toLicence = (spdx: string): Licence =>
   /[ +]|^LicenseRef-/.test(spdx) ? { expression: spdx } : { license: { id: spdx } };
 
-export function buildSbom(parts: readonly ThirdPartyPart[], direct: readonly string[], source: Source): Sbom {
+export function buildSbom(
+  parts: readonly ThirdPartyComponent[],
+  direct: readonly string[],
+  source: Source,
+): Sbom {
   const purl = `pkg:deb/sealgate/sealgate@${encodeURIComponent(source.version)}`;
   const component: Component = {
     'bom-ref': purl,
@@ -115,7 +119,9 @@ export function withDebianPackages(
       const name = field('Package');
       const version = field('Version');
       const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${field('Architecture')}`;
-      const licenses = debianLicences(image.root, name).map((licence) => ({ license: { name: licence } }));
+      const licenses = readDebianLicences(image.root, name).map((licence) => ({
+        license: { name: licence },
+      }));
       const properties = [{ name: 'sealgate:debian-source', value: field('Source') || name }];
       return { 'bom-ref': purl, type: 'library', name, version, purl, licenses, properties };
     })
@@ -132,7 +138,7 @@ export function withDebianPackages(
   };
 }
 
-function debianLicences(root: string, name: string): string[] {
+function readDebianLicences(root: string, name: string): string[] {
   const path = `/usr/share/doc/${name}/copyright`;
   if (!existsSync(join(root, path)))
     throw new Error(`${name} has no known licence: ${path} is not in the image`);

@@ -1,8 +1,8 @@
 /** Finds the third-party components of the packaged program: npm packages, and code bundled into `dist/` and the admin UI. */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ThirdPartyPart } from './bill-of-materials.ts';
-import { embeddedComponents } from './embedded-components.ts';
+import type { ThirdPartyComponent } from './bill-of-materials.ts';
+import { findEmbeddedComponents } from './embedded-components.ts';
 import { readLicenceText } from './licences.ts';
 import { type Lockfile, packageLicence, packageName, readLockfile, resolveDependencies } from './lockfile.ts';
 
@@ -10,11 +10,11 @@ const PACKAGE_NAME_PATTERN = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
 const PACKAGE_FOLDER_PATTERN = `node_modules/${PACKAGE_NAME_PATTERN}(?:/node_modules/${PACKAGE_NAME_PATTERN})*`;
 
 /** Lists the packages on disk, regardless of what the lockfile says. */
-export function packageFolders(root: string, subfolder = ''): string[] {
+export function listPackageFolders(root: string, subfolder = ''): string[] {
   return globSync(['node_modules/[!@.]*', 'node_modules/@*/*'], { cwd: join(root, subfolder) })
     .map((folder) => join(subfolder, folder))
     .sort()
-    .flatMap((folder) => [folder, ...packageFolders(root, folder)]);
+    .flatMap((folder) => [folder, ...listPackageFolders(root, folder)]);
 }
 
 /** rolldown writes each module's path above its code, and adds some runtime code of its own. */
@@ -46,7 +46,7 @@ function listAdminUiBundledPackages(program: string, lockfile: Lockfile): string
 const ROOTS_SNAPSHOT_PATH = 'node/admin/features/pki/public-roots/snapshot.json';
 
 /** The snapshot of public roots, which is bundled into `dist/`. Earlier releases have none. */
-function publicRoots(sources: string): ThirdPartyPart[] {
+function describePublicRoots(sources: string): ThirdPartyComponent[] {
   if (!existsSync(join(sources, ROOTS_SNAPSHOT_PATH))) return [];
   const { version, licence, notice, source } = JSON.parse(
     readFileSync(join(sources, ROOTS_SNAPSHOT_PATH), 'utf8'),
@@ -75,9 +75,9 @@ function publicRoots(sources: string): ThirdPartyPart[] {
 export function findComponents(
   program: string,
   sources: string,
-): { parts: ThirdPartyPart[]; direct: string[] } {
+): { parts: ThirdPartyComponent[]; direct: string[] } {
   const lockfile = readLockfile(sources);
-  const parts = new Map<string, ThirdPartyPart>();
+  const parts = new Map<string, ThirdPartyComponent>();
   const toRef = (folder: string): string => {
     if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
     return `pkg:npm/${packageName(folder).replace('@', '%40')}@${encodeURIComponent(lockfile[folder].version)}`;
@@ -104,16 +104,16 @@ export function findComponents(
     });
     return ref;
   };
-  for (const folder of packageFolders(program)) {
+  for (const folder of listPackageFolders(program)) {
     if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
-    const embedded = embeddedComponents(program, folder, packageName(folder));
+    const embedded = findEmbeddedComponents(program, folder, packageName(folder));
     add(program, folder, folder, [
       ...resolveDependencies(lockfile, folder, program).map(toRef),
       ...embedded.map(({ ref }) => ref),
     ]);
     for (const part of embedded) parts.set(part.ref, part);
   }
-  const roots = publicRoots(sources);
+  const roots = describePublicRoots(sources);
   for (const part of roots) parts.set(part.ref, part);
   const direct = [
     ...roots.map(({ ref }) => ref),

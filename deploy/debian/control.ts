@@ -22,7 +22,7 @@ interface Control {
  * Derives library dependencies from the symbols in use. The add-on is compiled here, so it depends on the build
  * machine's library versions.
  */
-function libraryDependencies(tree: string): string {
+function findLibraryDependencies(tree: string): string {
   const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
   mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
   writeTreeFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
@@ -57,7 +57,7 @@ Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${kilobytes}
-Depends: ${[libraryDependencies(tree), ...DEPENDS].join(', ')}
+Depends: ${[findLibraryDependencies(tree), ...DEPENDS].join(', ')}
 Recommends: ${RECOMMENDS.join(', ')}
 Suggests: chromium
 Section: mail

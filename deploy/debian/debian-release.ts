@@ -7,4 +7,4 @@ export const SUITE = 'trixie';
  * The timestamp for mmdebstrap. Using the release date instead of the commit time keeps its output stable until Debian
  * updates a package.
  */
-export const SUITE_SECONDS = Date.UTC(2025, 7, 9) / 1000;
+export const SUITE_RELEASE_EPOCH = Date.UTC(2025, 7, 9) / 1000;

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { buildSbom, formatSbom, SBOM_PATH } from './bill-of-materials.ts';
 import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
 import { findComponents } from './components.ts';
-import { checkLicences, copyrightText } from './licences.ts';
+import { checkLicences, renderCopyright } from './licences.ts';
 import { renderManualPage } from './manual-page.ts';
 import type { Source } from './source.ts';
 import { listFiles, writeTreeFile } from './tree.ts';
@@ -18,7 +18,7 @@ const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
  * The manual's files by installed path, with links rewritten. A link to source code, which is not shipped, becomes the
  * file's name.
  */
-export function shippedDocs(sources: string): Map<string, string | Buffer> {
+export function collectShippedDocs(sources: string): Map<string, string | Buffer> {
   const pages = TOP_LEVEL_PAGES.filter((page) => existsSync(join(sources, page))); // An earlier commit lacks some.
   const paths = [...pages, ...listFiles(join(sources, 'docs')).map((path) => `docs/${path}`)];
   const installedPath = (path: string): string => path.replace(/^docs(\/|$)/, '');
@@ -53,8 +53,9 @@ export function writeDocumentation(tree: string, sources: string, source: Source
   const { parts, direct } = findComponents(join(tree, 'usr/lib/sealgate'), sources);
   checkLicences(parts);
   writeTreeFile(tree, SBOM_PATH, formatSbom(buildSbom(parts, direct, source)));
-  writeTreeFile(tree, join(DOC_DIR, 'copyright'), copyrightText(parts));
-  for (const [path, content] of shippedDocs(sources)) writeTreeFile(tree, join(DOC_DIR, path), content);
+  writeTreeFile(tree, join(DOC_DIR, 'copyright'), renderCopyright(parts));
+  for (const [path, content] of collectShippedDocs(sources))
+    writeTreeFile(tree, join(DOC_DIR, path), content);
   for (const page of LINKED_PAGES)
     if (existsSync(join(tree, DOC_DIR, page))) symlinkSync(page, join(tree, DOC_DIR, posix.basename(page)));
   const changes = `sealgate (${source.version}) stable; urgency=medium

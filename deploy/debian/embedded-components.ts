@@ -1,7 +1,7 @@
 /** Libraries that are compiled into the binaries of npm packages, and so appear in no lockfile. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ThirdPartyPart } from './bill-of-materials.ts';
+import type { ThirdPartyComponent } from './bill-of-materials.ts';
 import { sha256File } from './provenance.ts';
 import { runScript, runTool } from './run-tool.ts';
 
@@ -22,38 +22,38 @@ const nodeLibraryLicence = (name: string): string =>
 const ABI_VERSIONS = ['modules', 'napi'];
 const UPSTREAM_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
 
-function createPart(
+function createComponent(
   name: string,
   version: string,
   licence: string,
   path: string,
   text: string,
-): ThirdPartyPart {
+): ThirdPartyComponent {
   const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
   const ref = `${path}#${name}`;
   return { ref, type: 'library', name, version, purl, licence, text, paths: [path], dependencies: [] };
 }
 
-function nodeComponents(program: string, folder: string): ThirdPartyPart[] {
+function nodeComponents(program: string, folder: string): ThirdPartyComponent[] {
   const path = `${folder}/bin/node`;
   const output = runTool(program, join(program, path), '--print', 'JSON.stringify(process.versions)');
   const { node, ...libraries } = JSON.parse(output) as Record<string, string>;
   const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
   return [
     {
-      ...createPart('node', node!, 'MIT', path, text),
+      ...createComponent('node', node!, 'MIT', path, text),
       type: 'application',
       sha256: sha256File(join(program, path)),
     },
     ...Object.entries(libraries)
       .filter(([name, version]) => version !== '' && !ABI_VERSIONS.includes(name))
       .map(([name, version]) =>
-        createPart(UPSTREAM_NAMES[name] ?? name, version, nodeLibraryLicence(name), path, text),
+        createComponent(UPSTREAM_NAMES[name] ?? name, version, nodeLibraryLicence(name), path, text),
       ),
   ];
 }
 
-function levelComponents(program: string, folder: string): ThirdPartyPart[] {
+function leveldbComponents(program: string, folder: string): ThirdPartyComponent[] {
   const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
   const path = `${folder}/prebuilds/linux-${process.arch}`;
   const [leveldb] = globSync('deps/leveldb/leveldb-*', { cwd: join(program, folder) });
@@ -62,19 +62,19 @@ function levelComponents(program: string, folder: string): ThirdPartyPart[] {
     ([, digits]) => digits,
   );
   return [
-    createPart('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
-    createPart('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
+    createComponent('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
+    createComponent('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
   ];
 }
 
-function harfbuzzComponents(program: string, folder: string): ThirdPartyPart[] {
+function harfbuzzComponents(program: string, folder: string): ThirdPartyComponent[] {
   const script = "console.log((await import('harfbuzzjs')).versionString())";
   const version = runScript(program, script).trim();
   const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
-  return [createPart('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
+  return [createComponent('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
 }
 
-function pkcs11Components(program: string, folder: string): ThirdPartyPart[] {
+function pkcs11Components(program: string, folder: string): ThirdPartyComponent[] {
   const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
   const path = `${folder}/build/Release/pkcs11.node`;
   const { version, license } = JSON.parse(read('package.json'));
@@ -88,22 +88,22 @@ function pkcs11Components(program: string, folder: string): ThirdPartyPart[] {
     'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
   return [
     {
-      ...createPart('pkcs11.node', version, license, path, compiled),
+      ...createComponent('pkcs11.node', version, license, path, compiled),
       sha256: sha256File(join(program, path)),
     },
-    createPart('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
+    createComponent('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
   ];
 }
 
-const SCANNERS: Readonly<Record<string, (program: string, folder: string) => ThirdPartyPart[]>> = {
+const SCANNERS: Readonly<Record<string, (program: string, folder: string) => ThirdPartyComponent[]>> = {
   [`node-linux-${process.arch}`]: nodeComponents,
-  'classic-level': levelComponents,
+  'classic-level': leveldbComponents,
   harfbuzzjs: harfbuzzComponents,
   pkcs11js: pkcs11Components,
 };
 
 /** The components embedded in the npm package `name` in `folder`. Throws if the package has a binary that is not described here. */
-export function embeddedComponents(program: string, folder: string, name: string): ThirdPartyPart[] {
+export function findEmbeddedComponents(program: string, folder: string, name: string): ThirdPartyComponent[] {
   if (Object.hasOwn(SCANNERS, name)) return SCANNERS[name]!(program, folder);
   const [binary] = globSync('**/*.{node,wasm,so}', {
     cwd: join(program, folder),

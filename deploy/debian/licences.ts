@@ -1,7 +1,7 @@
 /** Checks the licences of third-party components and generates the `copyright` file with their texts. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ThirdPartyPart } from './bill-of-materials.ts';
+import type { ThirdPartyComponent } from './bill-of-materials.ts';
 
 /** These only require that their text is distributed with the software. */
 const PERMISSIVE_LICENCES =
@@ -18,7 +18,7 @@ const COPYLEFT_EXCEPTIONS: Readonly<Record<string, string>> = {
   'ical.js': 'MPL-2.0',
 };
 
-type Licensed = Pick<ThirdPartyPart, 'name' | 'licence' | 'text' | 'paths'>;
+type Licensed = Pick<ThirdPartyComponent, 'name' | 'licence' | 'text' | 'paths'>;
 
 function isAllowed({ name, licence, paths }: Licensed): boolean {
   // Data rather than code. Its notice names the source, and `sealgate roots update` replaces it.
@@ -60,7 +60,7 @@ export function readLicenceText(folder: string, licence: string): string {
 }
 
 /** Groups components that have the same licence text. */
-export function copyrightText(parts: readonly ThirdPartyPart[]): string {
+export function renderCopyright(parts: readonly ThirdPartyComponent[]): string {
   const header = `Sealgate
 Copyright the Sealgate developers. Licensed under the Apache License, Version 2.0: /usr/share/common-licenses/Apache-2.0
 

@@ -55,7 +55,7 @@ export function resolveDependencies(lockfile: Lockfile, folder: string, root: st
  * The program's transitive dependencies. npm installs more than these: packages shared with the admin UI build, and
  * optional peers.
  */
-export function neededPackages(lockfile: Lockfile, root: string): Set<string> {
+export function findRequiredPackages(lockfile: Lockfile, root: string): Set<string> {
   const needed = new Set(resolveDependencies(lockfile, '', root));
   for (const folder of needed)
     for (const next of resolveDependencies(lockfile, folder, root)) needed.add(next);

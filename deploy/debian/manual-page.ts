@@ -1,6 +1,6 @@
 /** `man sealgate`, derived from the command declarations. */
 import { type Command, GLOBAL_OPTIONS } from '#node/admin/cli/core/command.ts';
-import { describeCommand, describeOptions, EXIT_STATUS, usage } from '#node/admin/cli/help.ts';
+import { describeCommand, describeOptions, EXIT_STATUS, formatUsage as usage } from '#node/admin/cli/help.ts';
 import { loadAllCommands, TOPICS } from '#node/admin/cli/topics.ts';
 import type { Source } from './source.ts';
 
@@ -35,7 +35,7 @@ const formatUsage = (usage: string): string =>
 const formatEntry = ([term, text]: readonly [string, string]): string =>
   `.TP 4\n${formatUsage(term)}\n${escapeRoff(text)}`;
 
-function commandEntry([name, command]: readonly [string, Command]): string {
+function formatCommand([name, command]: readonly [string, Command]): string {
   const options = describeOptions(command.options).map(formatEntry);
   return [
     formatEntry([usage(name, command), describeCommand(command)]),
@@ -50,7 +50,7 @@ export function renderManualPage({ seconds, version }: Pick<Source, 'seconds' | 
     .sort()
     .flatMap((topic) => [
       `.SS ${escapeRoff(`${topic}: ${TOPICS.get(topic)?.summary}`)}`,
-      ...topics.get(topic)!.map(commandEntry),
+      ...topics.get(topic)!.map(formatCommand),
     ]);
   return `.TH SEALGATE 1 ${day} "Sealgate ${version}" "Sealgate manual"
 .nh

@@ -13,8 +13,8 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { packageFolders } from './components.ts';
-import { neededPackages, readLockfile } from './lockfile.ts';
+import { listPackageFolders } from './components.ts';
+import { findRequiredPackages, readLockfile } from './lockfile.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
@@ -88,8 +88,8 @@ function compileAndPrune(sources: string, program: string): void {
     runTool(program, 'strip', '--strip-unneeded', file);
     remove(join(program, 'addon.mts'));
   }
-  const needed = neededPackages(lockfile, program);
-  for (const folder of packageFolders(program)) if (!needed.has(folder)) remove(join(program, folder));
+  const needed = findRequiredPackages(lockfile, program);
+  for (const folder of listPackageFolders(program)) if (!needed.has(folder)) remove(join(program, folder));
   for (const path of globSync(EXCLUDED_PATTERNS, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));

@@ -7,7 +7,8 @@ import type { Source } from './source.ts';
 
 /** Fast, but trusts the checkout's `dist/` and `node_modules/`. */
 export function buildInCheckout(): string {
-  const build = "const p = await import('./deploy/prepare.mjs'); p.ensurePageBuilt(); p.ensureProgramBuilt()";
+  const build =
+    "const p = await import('./deploy/prepare.mjs'); p.ensureAdminUiBuilt(); p.ensureProgramBuilt()";
   runScript(ROOT, build);
   return ROOT;
 }

@@ -20,10 +20,12 @@ export interface Build {
   readonly tools: Readonly<Record<string, string>>;
 }
 
+const SHA256_HEX_LENGTH = 64;
+
 export const SUMS_FILE = 'SHA256SUMS';
 
 export const sha256File = (file: string): string =>
-  runTool(ROOT, 'sha256sum', '--zero', '--', file).slice(0, 64);
+  runTool(ROOT, 'sha256sum', '--zero', '--', file).slice(0, SHA256_HEX_LENGTH);
 
 export const statementPath = (file: string): string => `${file}.intoto.json`;
 
@@ -74,7 +76,10 @@ export function writeProvenance(files: readonly string[], build: Build): void {
   const folder = dirname(statement);
   const sums = join(folder, SUMS_FILE);
   const lines = existsSync(sums) ? readFileSync(sums, 'utf8').trim().split('\n') : [];
-  const hashes = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
+  // Each line is a hash, two spaces and a file name.
+  const hashes = new Map(
+    lines.map((line) => [line.slice(SHA256_HEX_LENGTH + 2), line.slice(0, SHA256_HEX_LENGTH)]),
+  );
   for (const file of [...files, statement]) hashes.set(basename(file), sha256File(file));
   const names = [...hashes.keys()].filter((name) => name !== '' && existsSync(join(folder, name))).sort();
   writeFileSync(sums, names.map((name) => `${hashes.get(name)}  ${name}\n`).join(''));

@@ -46,7 +46,7 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   const out = resolve(options.out ?? CACHE);
   for (const folder of [CACHE, out]) mkdirSync(folder, { recursive: true });
   const source = resolveSource();
-  const { seconds } = source;
+  const { seconds: epochSeconds } = source;
   const deb = resolve(options.package ?? ensureDebianPackage({ quick: options.quick }));
   const version = runTool(ROOT, 'dpkg-deb', '--field', deb, 'Version').trim();
   const base = ensureDebianBase(CACHE);
@@ -56,10 +56,10 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   try {
     const tree = join(scratch, 'tree');
     const file = join(scratch, 'disk.raw');
-    await buildRootTree(tree, { base, debianPackage: deb, identifiers, seconds });
+    await buildRootTree(tree, { base, debianPackage: deb, identifiers, epochSeconds });
     const sbom = buildImageSbom(tree);
     writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
-    writeDisk({ file, tree, scratch, identifiers, seconds });
+    writeDisk({ file, tree, scratch, identifiers, epochSeconds });
     renameSync(file, image); // Atomic, so a partial image is never visible.
     const sbomFile = image.replace(/raw$/, 'cdx.json');
     writeFileSync(sbomFile, sbom);

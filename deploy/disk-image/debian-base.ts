@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
+import { SUITE, SUITE_RELEASE_EPOCH } from '../debian/debian-release.ts';
 
 const PACKAGES = [
   // For booting with BIOS and UEFI, including Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
@@ -60,7 +60,7 @@ export function ensureDebianBase(folder: string): string {
     SUITE,
   ];
   const sources = readFileSync(new URL('files/etc/apt/sources.list', import.meta.url), 'utf8');
-  const hash = createHash('sha256').update(JSON.stringify([args, sources, SUITE_SECONDS]));
+  const hash = createHash('sha256').update(JSON.stringify([args, sources, SUITE_RELEASE_EPOCH]));
   const file = join(
     folder,
     `base-${new Date().toISOString().slice(0, 10)}-${hash.digest('hex').slice(0, 8)}.tar`,
@@ -68,7 +68,7 @@ export function ensureDebianBase(folder: string): string {
   if (existsSync(file)) return file;
   for (const stale of globSync('base-*', { cwd: folder })) rmSync(join(folder, stale));
   execFileSync('mmdebstrap', [...args, `${file}.part`, '-'], {
-    env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
+    env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_RELEASE_EPOCH) },
     input: sources,
     stdio: ['pipe', 'ignore', 'inherit'],
   });

@@ -49,15 +49,18 @@ interface RootTreeInputs {
   readonly base: string;
   readonly debianPackage: string;
   readonly identifiers: Identifiers;
-  readonly seconds: number;
+  readonly epochSeconds: number;
 }
 
 /** Replaces each `@NAME@` placeholder in the files. */
-function installFiles(tree: string, names: Readonly<Record<string, string>>): void {
+function installFiles(tree: string, replacements: Readonly<Record<string, string>>): void {
   for (const name of globSync('**', { cwd: join(SCRIPT_DIR, 'files') })) {
     const from = join(SCRIPT_DIR, 'files', name);
     if (statSync(from).isDirectory()) continue;
-    const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, placeholder) => names[placeholder]!);
+    const text = readFileSync(from, 'utf8').replace(
+      /@([A-Z]+)@/g,
+      (_, placeholder) => replacements[placeholder]!,
+    );
     writeTreeFile(tree, name, text, text.startsWith('#!') ? 0o755 : 0o644);
   }
 }
@@ -82,12 +85,12 @@ async function installConsole(tree: string): Promise<void> {
 
 export async function buildRootTree(
   tree: string,
-  { base, debianPackage, identifiers, seconds }: RootTreeInputs,
+  { base, debianPackage, identifiers, epochSeconds }: RootTreeInputs,
 ): Promise<void> {
   const env = {
     PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
     DEBIAN_FRONTEND: 'noninteractive',
-    SOURCE_DATE_EPOCH: String(seconds),
+    SOURCE_DATE_EPOCH: String(epochSeconds),
   };
   // No network, and no mount or process outlives the command.
   const isolation = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];

@@ -12,13 +12,13 @@ import type { Identifiers } from './identifiers.ts';
 const SECTOR_BYTES = 512;
 const MIB = 2 ** 20;
 const DISK_MIB = 3072; // Twice the content. The image is meant to be copied to a larger disk.
-const BIOS = { startMib: 1, mib: 1 };
-const EFI = { startMib: 2, mib: 126 };
-const ROOT = { startMib: 128, mib: DISK_MIB - 128 - 1 }; // The backup GPT follows it.
+const BIOS = { startMib: 1, sizeMib: 1 };
+const EFI = { startMib: 2, sizeMib: 126 };
+const ROOT = { startMib: 128, sizeMib: DISK_MIB - 128 - 1 }; // The backup GPT follows it.
 
 /** From GRUB's include/grub/i386/pc/boot.h and the block list at the end of diskboot.S. */
-const GRUB = { codeBytes: 440, coreSectorAt: 0x5c, driveCheckAt: 0x66, restSectorAt: 0x1f4 };
-const NO_OPERATION = 0x90;
+const GRUB = { codeBytes: 440, coreSectorOffset: 0x5c, driveCheckOffset: 0x66, blockListOffset: 0x1f4 };
+const NOP_OPCODE = 0x90;
 
 interface Disk {
   readonly file: string;
@@ -26,13 +26,13 @@ interface Disk {
   /** A folder for intermediate files. */
   readonly scratch: string;
   readonly identifiers: Identifiers;
-  readonly seconds: number;
+  readonly epochSeconds: number;
 }
 
-const sectors = (mib: number): number => (mib * MIB) / SECTOR_BYTES;
+const toSectors = (mib: number): number => (mib * MIB) / SECTOR_BYTES;
 
-function run({ tree, seconds }: Disk, program: string, args: readonly string[], input = ''): void {
-  const times = { SOURCE_DATE_EPOCH: String(seconds), TZ: 'UTC', LC_ALL: 'C' };
+function run({ tree, epochSeconds }: Disk, program: string, args: readonly string[], input = ''): void {
+  const times = { SOURCE_DATE_EPOCH: String(epochSeconds), TZ: 'UTC', LC_ALL: 'C' };
   const env = { PATH: process.env.PATH, MKE2FS_CONFIG: join(tree, 'etc/mke2fs.conf'), ...times };
   execFileSync(program, args, { env, input, stdio: ['pipe', 'ignore', 'inherit'] });
 }
@@ -56,8 +56,8 @@ function writeAt({ file }: Disk, position: number, bytes: Uint8Array): void {
 
 function partition(disk: Disk): void {
   const { bios, efi, rootPartition } = disk.identifiers;
-  const line = ({ startMib, mib }: typeof BIOS, type: string, uuid: string, name: string): string =>
-    `start=${sectors(startMib)}, size=${sectors(mib)}, type=${type}, uuid=${uuid}, name=${name}`;
+  const line = ({ startMib, sizeMib }: typeof BIOS, type: string, uuid: string, name: string): string =>
+    `start=${toSectors(startMib)}, size=${toSectors(sizeMib)}, type=${type}, uuid=${uuid}, name=${name}`;
   const table = [
     'label: gpt',
     `label-id: ${disk.identifiers.disk}`,
@@ -81,9 +81,9 @@ function writeBiosLoader(disk: Disk): void {
   runImageTool(disk, 'usr/bin/grub-mkimage', [...args, 'biosdisk', 'part_gpt', 'ext2']);
   const boot = readFileSync(join(modules, 'boot.img'));
   const core = readFileSync(coreImage);
-  boot.writeBigUInt64LE(BigInt(sectors(BIOS.startMib)), GRUB.coreSectorAt);
-  boot.fill(NO_OPERATION, GRUB.driveCheckAt, GRUB.driveCheckAt + 2);
-  core.writeBigUInt64LE(BigInt(sectors(BIOS.startMib) + 1), GRUB.restSectorAt);
+  boot.writeBigUInt64LE(BigInt(toSectors(BIOS.startMib)), GRUB.coreSectorOffset);
+  boot.fill(NOP_OPCODE, GRUB.driveCheckOffset, GRUB.driveCheckOffset + 2);
+  core.writeBigUInt64LE(BigInt(toSectors(BIOS.startMib) + 1), GRUB.blockListOffset);
   writeAt(disk, 0, boot.subarray(0, GRUB.codeBytes));
   writeAt(disk, BIOS.startMib * MIB, core);
 }
@@ -93,7 +93,7 @@ function writeEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');
   const formatOptions = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
-  const geometry = ['-h', String(sectors(EFI.startMib)), '-C', file, String(EFI.mib * 1024)];
+  const geometry = ['-h', String(toSectors(EFI.startMib)), '-C', file, String(EFI.sizeMib * 1024)];
   runImageTool(disk, 'usr/sbin/mkfs.fat', [...formatOptions, ...geometry]);
   const settings = join(scratch, 'grub.cfg');
   writeFileSync(
@@ -115,7 +115,7 @@ function writeRootFileSystem(disk: Disk): void {
   const { root, hashSeed } = disk.identifiers;
   const extended = `offset=${ROOT.startMib * MIB},hash_seed=${hashSeed},nodiscard,assume_storage_prezeroed=1`;
   const args = ['-q', '-F', '-t', 'ext4', '-L', 'sealgate', '-U', root, '-J', 'size=128', '-E', extended];
-  runImageTool(disk, 'usr/sbin/mke2fs', [...args, '-d', disk.tree, disk.file, `${ROOT.mib}M`]);
+  runImageTool(disk, 'usr/sbin/mke2fs', [...args, '-d', disk.tree, disk.file, `${ROOT.sizeMib}M`]);
 }
 
 export function writeDisk(disk: Disk): void {

@@ -29,13 +29,15 @@ function buildSchemas(): ResponseSchemas {
       .split('.')
       .reduce((type, step) => checker.getTypeOfSymbol(type.getProperty(step)!), router);
   const names = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
-  const answers = Object.fromEntries(names.sort().map((name) => [name, toSchema(responseType(name), name)]));
+  const responses = Object.fromEntries(
+    names.sort().map((name) => [name, toSchema(responseType(name), name)]),
+  );
   const named = Object.entries(components());
   for (const [procedure, name] of Object.entries(PUBLISHED_RESPONSES)) {
-    named.push([name, answers[procedure]!]);
-    answers[procedure] = { $ref: `${COMPONENTS}${name}` };
+    named.push([name, responses[procedure]!]);
+    responses[procedure] = { $ref: `${COMPONENTS}${name}` };
   }
-  return { answers, components: Object.fromEntries(named.sort(([a], [b]) => (a < b ? -1 : 1))) };
+  return { answers: responses, components: Object.fromEntries(named.sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
 /** JSON with short values on one line. */

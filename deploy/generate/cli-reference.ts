@@ -2,7 +2,7 @@
 import { FORMER_OPTIONS, RENAMED_COMMANDS } from '#node/admin/cli/aliases.ts';
 import { type Command, GLOBAL_OPTIONS } from '#node/admin/cli/core/command.ts';
 import { flatten, type Lines } from '#node/admin/cli/core/output.ts';
-import { describeCommand, describeOptions, EXIT_STATUS, usage } from '#node/admin/cli/help.ts';
+import { describeCommand, describeOptions, EXIT_STATUS, formatUsage } from '#node/admin/cli/help.ts';
 import { defaultCommand, loadAllCommands, TOPIC_GROUPS } from '#node/admin/cli/topics.ts';
 
 const escapeMarkdown = (text: string): string => text.replace(/[*<]/g, '\\$&');
@@ -23,7 +23,7 @@ function commandSection(name: string, command: Command): Lines {
     `#### ${name}`,
     '',
     '```',
-    `sealgate ${usage(name, command)}`,
+    `sealgate ${formatUsage(name, command)}`,
     '```',
     '',
     escapeMarkdown(describeCommand(command)),

@@ -19,9 +19,9 @@ function typeName(schema: z.core.$ZodType): string {
 }
 
 function fileSettingRows(): string[] {
-  return [...DECLARED_ENTRIES].flatMap(([name, { schema, editing }]) => {
-    if (!editing?.form) return [];
-    const { name: form, ...input } = editing.form;
+  return [...DECLARED_ENTRIES].flatMap(([name, { schema, editPolicy }]) => {
+    if (!editPolicy?.form) return [];
+    const { name: form, ...input } = editPolicy.form;
     if (!FORMS_WITH_FIELDS.includes(form)) return `  ${JSON.stringify({ name, form })},`;
     const kind = KINDS[typeName(schema)];
     if (kind === undefined) throw new Error(`${name}: the form ${form} has no field for ${typeName(schema)}`);

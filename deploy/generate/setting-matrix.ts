@@ -6,10 +6,10 @@ import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { allowedRoles } from '#node/admin/server/api/access-rules.ts';
 import {
   ENTRY_NAMES,
+  getManagingRole,
   isCommon,
   isHarmless,
   isShareable,
-  managingRole,
 } from '#node/platform/config/declared-settings.ts';
 
 const code = (text: string): string => `\`${text}\``;
@@ -18,27 +18,29 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
   [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 
 function fileSettingRow(name: string): string[] {
-  const sharing = isCommon(name) ? 'yes' : isShareable(name) ? 'may differ' : 'no';
-  return [code(name), `${managingRole(name)} operator`, sharing, isHarmless(name) ? 'no' : 'yes'];
+  const optionalSharing = isShareable(name) ? 'may differ' : 'no';
+  const sharing = isCommon(name) ? 'yes' : optionalSharing;
+  return [code(name), `${getManagingRole(name)} operator`, sharing, isHarmless(name) ? 'no' : 'yes'];
 }
 
 function logSettingRows({
   name,
   schema,
-  zero: defaultValue,
+  initialState: defaultValue,
   admin: { change },
 }: DeclaredSetting<unknown>): string[][] {
   const procedure = ADMIN_PROCEDURES.find((candidate) => candidate.name === change?.name);
   if (!change || !procedure) return [];
   const roles = [allowedRoles(procedure)].flat().map((role) => role.replace('ca-', 'CA-').replace('-', ' '));
   const hasSection = SETTING_SECTIONS.some((section) => section.name === name);
-  const guarded =
-    change.harmless === 'unless-turned-on' ? 'turning it on' : change.harmless ? 'some fields' : 'yes';
+  const guardedFields = change.harmless ? 'some fields' : 'yes';
+  const guarded = change.harmless === 'unless-turned-on' ? 'turning it on' : guardedFields;
+  const switchDefault = defaultValue ? 'on' : 'off';
   return [
     [
       code(change.name),
       hasSection ? code(name) : '',
-      schema.def.type === 'boolean' ? (defaultValue ? 'on' : 'off') : '',
+      schema.def.type === 'boolean' ? switchDefault : '',
       roles.join(', ') || 'administrator',
       change.exposes ? guarded : 'no',
     ],
@@ -46,7 +48,7 @@ function logSettingRows({
 }
 
 export function generateSettingMatrix(): string {
-  const editable = ENTRY_NAMES.filter(managingRole);
+  const editable = ENTRY_NAMES.filter(getManagingRole);
   const hostOnly = ENTRY_NAMES.filter((name) => !editable.includes(name));
   return `# Setting matrix
 

@@ -18,21 +18,30 @@ export interface WireSchemas {
   components(): Record<string, Schema>;
 }
 
-interface Walk {
+interface WalkContext {
   readonly checker: ts.TypeChecker;
   readonly names: ReadonlyMap<ts.Type, ts.Symbol>;
-  readonly named: Map<string, { readonly symbol: ts.Symbol; schema: Schema }>;
+  readonly componentsByName: Map<string, { readonly symbol: ts.Symbol; schema: Schema }>;
   /** The anonymous types on the path from the last component to here. */
-  readonly inside: readonly ts.Type[];
+  readonly ancestors: readonly ts.Type[];
 }
 
 /** Only types declared in `files` become named components. */
 export function createWireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
-  const walk: Walk = { checker, names: declaredNames(checker, files), named: new Map(), inside: [] };
+  const context: WalkContext = {
+    checker,
+    names: declaredNames(checker, files),
+    componentsByName: new Map(),
+    ancestors: [],
+  };
   return {
-    toSchema: (type, path) => valueSchema(walk, type, path),
+    toSchema: (type, path) => valueSchema(context, type, path),
     components: () =>
-      Object.fromEntries([...walk.named.keys()].sort().map((name) => [name, walk.named.get(name)!.schema])),
+      Object.fromEntries(
+        [...context.componentsByName.keys()]
+          .sort()
+          .map((name) => [name, context.componentsByName.get(name)!.schema]),
+      ),
   };
 }
 
@@ -71,15 +80,20 @@ const hasFlag = (type: ts.Type, flags: ts.TypeFlags): boolean =>
   unionMembers(type).some((part) => part.flags & flags);
 
 /** In an array and as a whole response, `undefined` becomes null. A field passes `TypeFlags.Null`, and is omitted instead. */
-function valueSchema(walk: Walk, type: ts.Type, path: string, asNull = TypeFlags.Null | ABSENT): Schema {
+function valueSchema(
+  context: WalkContext,
+  type: ts.Type,
+  path: string,
+  asNull = TypeFlags.Null | ABSENT,
+): Schema {
   if (type.flags & TypeFlags.Any) throw new Error(`${path} is any: give it a type`);
   if (type.flags & TypeFlags.Unknown) return {};
-  const present = walk.checker.getNonNullableType(type);
+  const present = context.checker.getNonNullableType(type);
   const hasValue = unionMembers(type).some(
     (part) => !(part.flags & (TypeFlags.Null | TypeFlags.Never | ABSENT)),
   );
   return unionSchema([
-    ...(hasValue ? [namedSchema(walk, present, path)] : []),
+    ...(hasValue ? [namedSchema(context, present, path)] : []),
     ...(hasFlag(type, asNull) ? [{ type: 'null' }] : []),
   ]);
 }
@@ -97,6 +111,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   BrowserOrigin: 'WrittenIn',
   CaPurpose: 'AuthorityPurpose',
   CaWarning: 'AuthorityConcern',
+  CertificateAssignments: 'CertificateReach',
   CertificateSkipReason: 'WhyPassedOver',
   ClusterQuarantineList: 'HeldEverywhere',
   ClusterQueueList: 'QueuedEverywhere',
@@ -110,6 +125,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   DecisionSummary: 'Told',
   DelegateRow: 'DeputyRow',
   DepartureGoal: 'DepartureAim',
+  DirectoryProblem: 'DirectoryConcern',
   DomainActionResult: 'DomainActResult',
   DomainTlsCheck: 'WayCheck',
   DomainTlsResults: 'WayResults',
@@ -146,10 +162,12 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   OutcomeExplanation: 'PlainAnswer',
   OverriddenSetting: 'Overridden',
   PartialMatch: 'Answer',
+  PartnerCapabilitiesRow: 'PartnerAbilities',
   Party: 'Who',
   PastAlert: 'PastAlarm',
   PendingAuthorityRequest: 'WaitingRequest',
   PendingDirectoryLookup: 'UnknownPerson',
+  PhoneNumberEntry: 'Entry',
   PipelineState: 'LineState',
   QuarantineActionTrace: 'HeldAct',
   QuarantineKind: 'HeldKind',
@@ -157,6 +175,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   RecordLookupResult: 'FoundRecord',
   RejectionReason: 'WhyRefused',
   RejectionRow: 'RefusedRow',
+  RemainingData: 'Remaining',
   RenderedMessage: 'MailboxReading',
   ReplyHint: 'AnswerHint',
   ReportedTlsResults: 'ReportedWay',
@@ -173,6 +192,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   SubaddressSeparator: 'TagMark',
   TestDirection: 'TestMail',
   TestMessageResult: 'TestFinding',
+  TimeOperand: 'Time',
   TimeStampTestResult: 'TimeStampTrial',
   TlsStatistics: 'WayStatistics',
   TokenUse: 'WordUse',
@@ -188,18 +208,18 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   UserView: 'PersonView',
 };
 
-function namedSchema(walk: Walk, type: ts.Type, path: string): Schema {
-  const symbol = walk.names.get(type);
+function namedSchema(context: WalkContext, type: ts.Type, path: string): Schema {
+  const symbol = context.names.get(type);
   if (symbol === undefined) {
-    if (walk.inside.includes(type)) throw new Error(`${path} contains itself: give its type a name`);
-    return inlineSchema({ ...walk, inside: [...walk.inside, type] }, type, path);
+    if (context.ancestors.includes(type)) throw new Error(`${path} contains itself: give its type a name`);
+    return inlineSchema({ ...context, ancestors: [...context.ancestors, type] }, type, path);
   }
   const name = PUBLISHED_NAMES[symbol.name] ?? symbol.name;
-  const known = walk.named.get(name);
+  const known = context.componentsByName.get(name);
   if (known === undefined) {
     const entry = { symbol, schema: {} };
-    walk.named.set(name, entry);
-    entry.schema = withDescription(walk, symbol, inlineSchema({ ...walk, inside: [] }, type, path));
+    context.componentsByName.set(name, entry);
+    entry.schema = withDescription(context, symbol, inlineSchema({ ...context, ancestors: [] }, type, path));
   } else if (known.symbol !== symbol) {
     const files = [known.symbol, symbol].map(
       (candidate) => candidate.declarations?.[0]?.getSourceFile().fileName,
@@ -209,12 +229,12 @@ function namedSchema(walk: Walk, type: ts.Type, path: string): Schema {
   return { $ref: `${COMPONENTS}${name}` };
 }
 
-function inlineSchema(walk: Walk, type: ts.Type, path: string): Schema {
-  const { checker } = walk;
+function inlineSchema(context: WalkContext, type: ts.Type, path: string): Schema {
+  const { checker } = context;
   if (type.flags & TypeFlags.Boolean) return { type: 'boolean' };
   if (type.isUnion()) {
     const parts = type.types.filter((part) => !(part.flags & ABSENT));
-    return unionSchema(parts.map((part) => valueSchema(walk, part, path)));
+    return unionSchema(parts.map((part) => valueSchema(context, part, path)));
   }
   if (type.isStringLiteral() || type.isNumberLiteral())
     return { type: typeof type.value, enum: [type.value] };
@@ -223,9 +243,9 @@ function inlineSchema(walk: Walk, type: ts.Type, path: string): Schema {
   if (type.flags & TypeFlags.StringLike) return { type: 'string' };
   if (type.flags & TypeFlags.NumberLike) return { type: 'number' };
   const branded = type.isIntersection() && type.types.find((part) => !(part.flags & TypeFlags.Object));
-  if (branded) return inlineSchema(walk, branded, path);
+  if (branded) return inlineSchema(context, branded, path);
   if (checker.isArrayType(type) || checker.isTupleType(type))
-    return listSchema(walk, type as ts.TypeReference, `${path}[]`);
+    return listSchema(context, type as ts.TypeReference, `${path}[]`);
   const isCallable = (candidate: ts.Type): boolean => candidate.getCallSignatures().length > 0;
   const hasMethods = type.getProperties().some((field) => isCallable(checker.getTypeOfSymbol(field)));
   if (
@@ -234,12 +254,12 @@ function inlineSchema(walk: Walk, type: ts.Type, path: string): Schema {
     hasMethods
   )
     throw new Error(`${path} is ${checker.typeToString(type)}, which JSON does not carry`);
-  return objectSchema(walk, type, path);
+  return objectSchema(context, type, path);
 }
 
-function listSchema(walk: Walk, type: ts.TypeReference, path: string): Schema {
-  const items = walk.checker.getTypeArguments(type).map((item) => valueSchema(walk, item, path));
-  if (!walk.checker.isTupleType(type)) return { type: 'array', items: items[0] };
+function listSchema(context: WalkContext, type: ts.TypeReference, path: string): Schema {
+  const items = context.checker.getTypeArguments(type).map((item) => valueSchema(context, item, path));
+  if (!context.checker.isTupleType(type)) return { type: 'array', items: items[0] };
   const { minLength, fixedLength } = (type as ts.TupleTypeReference).target;
   return {
     type: 'array',
@@ -251,8 +271,8 @@ function listSchema(walk: Walk, type: ts.TypeReference, path: string): Schema {
   };
 }
 
-function objectSchema(walk: Walk, type: ts.Type, path: string): Schema {
-  const { checker } = walk;
+function objectSchema(context: WalkContext, type: ts.Type, path: string): Schema {
+  const { checker } = context;
   const fields = type
     .getProperties()
     .map((symbol) => ({ symbol, name: symbol.name, value: checker.getTypeOfSymbol(symbol) }))
@@ -261,7 +281,7 @@ function objectSchema(walk: Walk, type: ts.Type, path: string): Schema {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const properties = fields.map(({ symbol, name, value }) => [
     name,
-    withDescription(walk, symbol, valueSchema(walk, value, `${path}.${name}`, TypeFlags.Null)),
+    withDescription(context, symbol, valueSchema(context, value, `${path}.${name}`, TypeFlags.Null)),
   ]);
   const required = fields
     .filter(
@@ -269,18 +289,18 @@ function objectSchema(walk: Walk, type: ts.Type, path: string): Schema {
         !(symbol.flags & ts.SymbolFlags.Optional) && !hasFlag(value, ABSENT | TypeFlags.Unknown),
     )
     .map(({ name }) => name);
-  const others = checker
+  const indexSchemas = checker
     .getIndexInfosOfType(type)
-    .map((index) => valueSchema(walk, index.type, `${path}.*`, TypeFlags.Null));
+    .map((index) => valueSchema(context, index.type, `${path}.*`, TypeFlags.Null));
   return {
     type: 'object',
     ...(properties.length > 0 && { properties: Object.fromEntries(properties) }),
     ...(required.length > 0 && { required }),
-    ...(others.length > 0 && { additionalProperties: unionSchema(others) }),
+    ...(indexSchemas.length > 0 && { additionalProperties: unionSchema(indexSchemas) }),
   };
 }
 
-function withDescription({ checker }: Walk, symbol: ts.Symbol, schema: Schema): Schema {
+function withDescription({ checker }: WalkContext, symbol: ts.Symbol, schema: Schema): Schema {
   const description = ts.displayPartsToString(symbol.getDocumentationComment(checker)).replace(/\s+/g, ' ');
   return description === '' ? schema : { description, ...schema };
 }
@@ -293,8 +313,8 @@ function unionSchema(schemas: readonly Schema[]): Schema {
     flat.filter((schema) => schema.enum),
     ({ type }) => type,
   );
-  const joined = [...literals].map(([type, ofKind]) => {
-    const values = [...new Set(ofKind.flatMap((schema) => schema.enum))].sort();
+  const joined = [...literals].map(([type, sameTypeSchemas]) => {
+    const values = [...new Set(sameTypeSchemas.flatMap((schema) => schema.enum))].sort();
     return type === 'boolean' && values.length === 2 ? { type } : { type, enum: values };
   });
   const texts = [...joined, ...flat.filter((schema) => !schema.enum)].map((schema) => JSON.stringify(schema));

@@ -58,7 +58,7 @@ function parseSums(sums: string): Hashes {
   return hashes;
 }
 
-function fileProblems(folder: string, hashes: Hashes): string[] {
+function findFileProblems(folder: string, hashes: Hashes): string[] {
   const changed = [...hashes].flatMap(([name, hash]) => {
     if (!existsSync(join(folder, name))) return `${name}: no such file`;
     return sha256File(join(folder, name)) === hash ? [] : `${name}: does not match ${SUMS_FILE}`;
@@ -98,7 +98,7 @@ export function checkRelease(folder: string): Release {
   if (!existsSync(sumsFile)) throw new ReleaseError(`${sumsFile}: no such file; build the release first`);
   const sums = readFileSync(sumsFile, 'utf8');
   const hashes = parseSums(sums);
-  throwIfAny(fileProblems(folder, hashes));
+  throwIfAny(findFileProblems(folder, hashes));
 
   const files = [...hashes.keys()];
   const statements = files.filter((name) => name.endsWith(statementPath('')));

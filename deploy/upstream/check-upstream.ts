@@ -21,7 +21,7 @@ const CHECKS: readonly Check[] = [
   // Some package has a new version almost every day, and the tests of a release take longer than that.
   { name: 'packages', run: checkPackages, blocksOn: ['not checked'] },
   { name: 'roots', run: checkRoots, blocksOn: ['outdated', 'not checked'] },
-  // The build comes from Debian or from the operator.
+  // The etcd binary comes from Debian or from the operator, so it never blocks a release.
   { name: 'etcd', run: checkEtcd, blocksOn: [] },
   { name: 'smoke', run: runSmokeTests, blocksOn: ['failed', 'not checked'] },
 ];

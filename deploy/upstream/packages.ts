@@ -10,7 +10,7 @@ import { compareWithNewest, findNewest, isInLine } from './versions.ts';
 
 const MANIFESTS = ['package.json', 'admin-ui/package.json'];
 
-function directDependencies(manifest: string): [string, string][] {
+function readDirectDependencies(manifest: string): [string, string][] {
   const { dependencies, optionalDependencies, devDependencies } = JSON.parse(readFileSync(manifest, 'utf8'));
   return Object.entries<string>({ ...dependencies, ...optionalDependencies, ...devDependencies }).filter(
     ([name]) => !RUNTIME_PACKAGES.includes(name),
@@ -27,7 +27,7 @@ async function checkDirect(sources: Sources, name: string, specifier: string): P
   return { status: 'held', detail: `${pinned}, not ${latest}: ${hold.reason}` };
 }
 
-function lockedPackages(project: string): Set<string> {
+function readLockedPackages(project: string): Set<string> {
   const entries = Object.entries(readLockfile(project));
   return new Set(entries.map(([folder, { version }]) => `${packageName(folder)} ${version}`));
 }
@@ -37,7 +37,7 @@ async function checkIndirect(sources: Sources): Promise<Result> {
   const copy = join(sources.scratch, 'project');
   for (const file of [...MANIFESTS, 'package-lock.json', '.npmrc']) cpSync(file, join(copy, file));
   await runNpm(sources, 'update', `--prefix=${copy}`, '--package-lock-only');
-  const replaced = lockedPackages('.').difference(lockedPackages(copy));
+  const replaced = readLockedPackages('.').difference(readLockedPackages(copy));
   return replaced.size === 0
     ? { status: 'current', detail: 'the newest that their dependents allow' }
     : { status: 'outdated', detail: ['`npm update` would replace', ...replaced].join('\n') };
@@ -45,7 +45,7 @@ async function checkIndirect(sources: Sources): Promise<Result> {
 
 export async function checkPackages(sources: Sources): Promise<Finding[]> {
   const direct: Finding[] = [];
-  for (const [name, specifier] of MANIFESTS.flatMap(directDependencies))
+  for (const [name, specifier] of MANIFESTS.flatMap(readDirectDependencies))
     direct.push(await runCheck(name, () => checkDirect(sources, name, specifier)));
   const findings = direct.filter(({ status }) => status !== 'current');
   const current = direct.length - findings.length;

@@ -31,7 +31,7 @@ export type RenewalStep = (typeof RENEWAL_STEPS)[number];
 export interface CaRenewal {
   readonly step: RenewalStep;
   /** The new CAs during `trust`, and the old ones afterwards. With an external etcd, only the gateway CA. */
-  readonly other: PartialNodeCas;
+  readonly otherCas: PartialNodeCas;
   /** Node ids of the members that have completed this step. */
   readonly taken: readonly string[];
 }
@@ -48,6 +48,7 @@ export type RenewalCommand = Timed<
 
 export type RenewalEvent = Timed<
   | { type: 'NodeAuthoritiesAnnounced'; authorities: PartialNodeCas }
+  /** A member has completed a step. */
   | { type: 'NodeAuthoritiesTaken'; node: string; step: RenewalStep }
   | { type: 'NodeAuthoritiesAdvanced'; step: Exclude<RenewalStep, 'trust'> | 'done' }
 >;
@@ -58,7 +59,7 @@ export interface RenewalState {
   readonly authorities: NodeCas;
   readonly renewal: CaRenewal | null;
   /** The CA keys may be compromised: a gateway was removed and no renewal has started since. */
-  readonly authoritiesAreKnown: boolean;
+  readonly areCaKeysExposed: boolean;
 }
 
 interface RenewingCluster extends RenewalState {
@@ -78,7 +79,7 @@ export function decideRenewal(command: RenewalCommand, cluster: RenewingCluster)
   const { at } = command;
   if (command.type === 'AnnounceAuthorities') {
     const { authorities, removals } = command;
-    const isNeeded = renewal === null && cluster.authoritiesAreKnown && removals === cluster.removed.length;
+    const isNeeded = renewal === null && cluster.areCaKeysExposed && removals === cluster.removed.length;
     return isNeeded ? [{ type: 'NodeAuthoritiesAnnounced', authorities, at }] : [];
   }
   const { node, step } = command;
@@ -100,8 +101,8 @@ export function advanceRenewal(
 
 export function evolveRenewal<State extends RenewalState>(state: State, event: RenewalEvent): State {
   if (event.type === 'NodeAuthoritiesAnnounced') {
-    const renewal = { step: 'trust', other: event.authorities, taken: [] } as const;
-    return { ...state, renewal, authoritiesAreKnown: false };
+    const renewal = { step: 'trust', otherCas: event.authorities, taken: [] } as const;
+    return { ...state, renewal, areCaKeysExposed: false };
   }
   const { renewal, authorities } = state;
   if (renewal === null) return state;
@@ -112,10 +113,10 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
       const { step } = event;
       if (step === 'done') return { ...state, renewal: null };
       if (step === 'retire') return { ...state, renewal: { ...renewal, step, taken: [] } };
-      const names = Object.keys(renewal.other) as (keyof NodeCas)[];
+      const names = Object.keys(renewal.otherCas) as (keyof NodeCas)[];
       const former = Object.fromEntries(names.map((name) => [name, authorities[name]]));
-      const next = { ...authorities, ...renewal.other };
-      return { ...state, authorities: next, renewal: { step, other: former, taken: [] } };
+      const next = { ...authorities, ...renewal.otherCas };
+      return { ...state, authorities: next, renewal: { step, otherCas: former, taken: [] } };
     }
   }
 }
@@ -126,17 +127,17 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
  */
 export function enterNewGeneration<State extends RenewalState>(state: State, newCas: NodeCas): State {
   const { renewal, authorities } = state;
-  const { gateway } = renewal?.other ?? {};
+  const { gateway } = renewal?.otherCas ?? {};
   return {
     ...state,
     authorities: { ...newCas, gateway: authorities.gateway },
-    renewal: renewal && gateway ? { step: renewal.step, other: { gateway }, taken: [] } : null,
+    renewal: renewal && gateway ? { step: renewal.step, otherCas: { gateway }, taken: [] } : null,
   };
 }
 
 /** The CAs that are trusted in addition to the issuing ones. */
 export function additionalTrustedCas({ renewal }: Pick<RenewalState, 'renewal'>): PartialNodeCas {
-  return renewal === null || renewal.step === 'retire' ? {} : renewal.other;
+  return renewal === null || renewal.step === 'retire' ? {} : renewal.otherCas;
 }
 
 /** The trusted CAs of one kind, oldest first. */

@@ -59,8 +59,8 @@ export type ClusterCommand = Timed<
       /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
       toPair: boolean;
     }
-  /** The departing gateway has been drained. `begun` is the `at` of that departure. */
-  | { type: 'CompleteDeparture'; node: string; begun: Instant }
+  /** The departing gateway has been drained. `startedAt` identifies that departure. */
+  | { type: 'CompleteDeparture'; node: string; startedAt: Instant }
   | {
       type: 'StartGeneration';
       generation: number;

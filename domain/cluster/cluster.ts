@@ -59,7 +59,7 @@ export type Cluster =
 export type FormedCluster = Extract<Cluster, { status: 'formed' }>;
 
 export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, ClusterRefusal> = {
-  zero: { status: 'single' },
+  initialState: { status: 'single' },
   schemas: {
     ClusterFormed: 1,
     ExternalEngineChosen: 1,
@@ -95,7 +95,7 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
     if (isSwitchingOver(cluster.members) && changesMembers(command)) return refuse('switchover-running');
     switch (command.type) {
       case 'AdmitMember':
-        return admit(command, cluster);
+        return decideAdmission(command, cluster);
       case 'ChangeAddresses': {
         const existing = cluster.members.find(({ node }) => node === command.node);
         if (!existing) return refuse('unknown-member');
@@ -104,12 +104,12 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
         return accept({ type: 'MemberAddressesChanged', node: existing.node, ...addresses, at: command.at });
       }
       case 'RemoveMember':
-        return remove(command, cluster);
+        return decideRemoval(command, cluster);
       case 'CompleteDeparture': {
-        const { node, begun: begunAt, at } = command;
+        const { node, startedAt, at } = command;
         const { departure } = cluster;
-        if (!isDepartureInProgress(departure, node, begunAt) || departure.aim !== 'out') return accept();
-        return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
+        if (!isDepartureInProgress(departure, node, startedAt) || departure.aim !== 'out') return accept();
+        return decideRemoval({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
       }
       case 'BeginDeparture':
       case 'CallOffDeparture':
@@ -147,7 +147,7 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
         removed: [],
         departure: null,
         renewal: null,
-        authoritiesAreKnown: false,
+        areCaKeysExposed: false,
       };
     }
     if (cluster.status === 'single') return cluster;
@@ -172,9 +172,9 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
       case 'WitnessRemoved': {
         const { node } = event;
         const members = cluster.members.filter((member) => member.node !== node);
-        const authoritiesAreKnown = cluster.authoritiesAreKnown || event.type === 'GatewayRemoved';
+        const areCaKeysExposed = cluster.areCaKeysExposed || event.type === 'GatewayRemoved';
         const departure = cluster.departure?.node === node ? null : cluster.departure;
-        return { ...cluster, members, removed: [...cluster.removed, node], departure, authoritiesAreKnown };
+        return { ...cluster, members, removed: [...cluster.removed, node], departure, areCaKeysExposed };
       }
       case 'GenerationStarted': // Cancels any departure, because all remaining gateways are needed.
         return enterNewGeneration(
@@ -200,7 +200,7 @@ const changesMembers = (command: ClusterCommand): boolean =>
   ['AdmitMember', 'RemoveMember', 'CompleteDeparture'].includes(command.type) ||
   (command.type === 'BeginDeparture' && command.aim === 'out');
 
-function admit(
+function decideAdmission(
   { member, role, at }: Extract<ClusterCommand, { type: 'AdmitMember' }>,
   { members, removed, external }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {
@@ -219,7 +219,7 @@ function admit(
   return accept(admitted, ...toRoleEvents(result.changes, at));
 }
 
-function remove(
+function decideRemoval(
   { node, toPair, at }: Extract<ClusterCommand, { type: 'RemoveMember' }>,
   { members, removed, renewal }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {

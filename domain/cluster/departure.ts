@@ -31,7 +31,7 @@ export type DepartureCommand = Timed<
       type: 'GiveUpDeparture';
       node: string;
       /** The `at` of the departure. */
-      begun: Instant;
+      startedAt: Instant;
       /** The reason for the failure, as a sentence. */
       why: string;
     }
@@ -58,17 +58,17 @@ export function decideDeparture(
   const { node, at } = command;
   switch (command.type) {
     case 'BeginDeparture':
-      return begin(command, cluster);
+      return decideBeginDeparture(command, cluster);
     case 'CallOffDeparture':
       return departure?.node === node ? accept({ type: 'DepartureCalledOff', node, at }) : accept();
     case 'GiveUpDeparture':
-      if (!isDepartureInProgress(departure, node, command.begun)) return accept();
+      if (!isDepartureInProgress(departure, node, command.startedAt)) return accept();
       return accept({ type: 'DepartureGivenUp', node, why: command.why, at });
   }
 }
 
 /** Rejects now anything that would be rejected at the end, before the gateway stops accepting mail. */
-function begin(
+function decideBeginDeparture(
   { node, aim, toPair, at }: Extract<DepartureCommand, { type: 'BeginDeparture' }>,
   { members, departure }: LeavingCluster,
 ): Decision<DepartureEvent, DepartureRefusal> {
@@ -90,9 +90,9 @@ function begin(
 export function isDepartureInProgress(
   departure: Departure | null,
   node: string,
-  begunAt: Instant,
+  startedAt: Instant,
 ): departure is Departure {
-  return departure?.node === node && departure.at === begunAt && departure.givenUp === '';
+  return departure?.node === node && departure.at === startedAt && departure.givenUp === '';
 }
 
 export function evolveDeparture(departure: Departure | null, event: DepartureEvent): Departure | null {

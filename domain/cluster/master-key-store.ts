@@ -40,13 +40,13 @@ export interface KeyStoreState {
   readonly home: KeyStoreKind;
   readonly move: KeyMove | null;
   /** The number of moves started so far. */
-  readonly moves: number;
+  readonly moveCount: number;
   readonly tokens: readonly GatewayToken[];
 }
 
 export type KeyStoreCommand = Timed<
   /** Publishes a gateway's token. */
-  | ({ type: 'TellToken' } & GatewayToken)
+  | ({ type: 'PublishToken' } & GatewayToken)
   | {
       type: 'BeginKeyMove';
       to: KeyStoreKind;
@@ -66,13 +66,13 @@ export type KeyStoreEvent = Timed<
 export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 
 export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreState, KeyStoreRefusal> = {
-  zero: { home: 'software', move: null, moves: 0, tokens: [] },
+  initialState: { home: 'software', move: null, moveCount: 0, tokens: [] },
   schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 }, // legacy name
 
   decide(command, state) {
     const { at } = command;
     switch (command.type) {
-      case 'TellToken': {
+      case 'PublishToken': {
         const { node, token, wrappingKey, lacks } = command;
         const trusts = [...command.trusts].sort();
         const published = state.tokens.find((entry) => entry.node === node);
@@ -99,7 +99,7 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
         if (state.move === null && state.home === to) return refuse('already-lives-there');
         if (to === 'token' && findUnmetTokenPrerequisites(state, gateways).length > 0)
           return refuse('not-ready');
-        return accept({ type: 'ClusterKeyMoveBegun', number: state.moves + 1, to, at });
+        return accept({ type: 'ClusterKeyMoveBegun', number: state.moveCount + 1, to, at });
       }
       case 'EndKeyMove': {
         const { move } = state;
@@ -129,7 +129,7 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
       }
       case 'ClusterKeyMoveBegun': {
         const { number, to, at } = event;
-        return { ...state, move: { number, to, at }, moves: number };
+        return { ...state, move: { number, to, at }, moveCount: number };
       }
       case 'ClusterKeyMoved':
         return { ...state, home: event.to, move: null };
@@ -141,8 +141,8 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
 export type TokenPrerequisite =
   | { readonly node: string; readonly missing: 'token' }
   | { readonly node: string; readonly missing: 'mechanism'; readonly mechanism: string }
-  /** The security officer of this gateway's token has not marked the key of `of` as trusted. */
-  | { readonly node: string; readonly missing: 'trust'; readonly of: string };
+  /** The security officer of this gateway's token has not marked the key of `peer` as trusted. */
+  | { readonly node: string; readonly missing: 'trust'; readonly peer: string };
 
 export function findUnmetTokenPrerequisites(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
@@ -161,7 +161,7 @@ export function findUnmetTokenPrerequisites(
     // Do not ask for trust in a token that must not receive the key.
     return others
       .filter((other) => other.lacks?.to !== 'seal' && !token.trusts.includes(other.node))
-      .map((other) => ({ node, missing: 'trust', of: other.node }));
+      .map((other) => ({ node, missing: 'trust', peer: other.node }));
   });
 }
 
@@ -179,13 +179,13 @@ export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
 export function findStaleTokenTrust(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
-): { readonly node: string; readonly of: GatewayToken }[] {
+): { readonly node: string; readonly peer: GatewayToken }[] {
   const memberTokens = tokens.filter(({ node }) => gateways.includes(node));
   const orphanedTokens = tokens.filter(
     ({ wrappingKey }) => !memberTokens.some((entry) => entry.wrappingKey === wrappingKey),
   );
   return memberTokens.flatMap(({ node, trusts }) =>
-    orphanedTokens.filter((orphan) => trusts.includes(orphan.node)).map((orphan) => ({ node, of: orphan })),
+    orphanedTokens.filter((orphan) => trusts.includes(orphan.node)).map((orphan) => ({ node, peer: orphan })),
   );
 }
 
@@ -193,8 +193,8 @@ export function findStaleTokenTrust(
  * The version of the cluster's internal secrets (spool, status header). It changes with every removal and every move, so that
  * no secret known to a removed gateway or an old disk copy stays in use.
  */
-export const secretsVersion = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
-  moves + removals;
+export const secretsVersion = ({ moveCount }: Pick<KeyStoreState, 'moveCount'>, removals: number): number =>
+  moveCount + removals;
 
 const hasSameNames = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((name, index) => name === b[index]);

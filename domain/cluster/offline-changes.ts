@@ -23,7 +23,7 @@ export type OfflineChangesMerged = Timed<{
 }>;
 
 export const offlineMergeDecider: Decider<OfflineChangesMerged, OfflineChangesMerged, null> = {
-  zero: null,
+  initialState: null,
   schemas: { OfflineChangesMerged: 1 },
   decide: (event) => accept(event),
   evolve: () => null,

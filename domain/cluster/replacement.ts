@@ -43,7 +43,7 @@ export const replacementDecider: Decider<
   Replacement | null,
   'another-replacement'
 > = {
-  zero: null,
+  initialState: null,
   /** Version 2 of ReplacementBegun adds `withoutDrain`. */
   schemas: { ReplacementBegun: 2, ReplacementEnded: 1 },
 

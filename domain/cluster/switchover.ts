@@ -21,7 +21,7 @@ interface SwitchingCluster {
   readonly members: readonly { readonly node: string; readonly role: GatewayRole }[];
   readonly renewal: object | null;
   /** The CA keys may be compromised, so a renewal is due. */
-  readonly authoritiesAreKnown: boolean;
+  readonly areCaKeysExposed: boolean;
 }
 
 export const isSwitchingOver = (members: readonly { readonly role: GatewayRole }[]): boolean =>
@@ -29,7 +29,7 @@ export const isSwitchingOver = (members: readonly { readonly role: GatewayRole }
 
 export function decideSwitchover(
   command: SwitchoverCommand,
-  { members, renewal, authoritiesAreKnown }: SwitchingCluster,
+  { members, renewal, areCaKeysExposed }: SwitchingCluster,
 ): Decision<RoleChanged, SwitchoverRefusal> {
   const { at } = command;
   const node = command.type === 'BeginSwitchover' ? command.to : command.standby;
@@ -42,6 +42,6 @@ export function decideSwitchover(
   if (members.length !== 2 || !members.some(({ role }) => role === 'voter')) return refuse('not-a-pair');
   if (member.role === 'voter') return accept();
   // The renewal restarts etcd, and two voting members tolerate no restart.
-  if (renewal !== null || authoritiesAreKnown) return refuse('authorities-renewing');
+  if (renewal !== null || areCaKeysExposed) return refuse('authorities-renewing');
   return accept({ type: 'GatewayRoleChanged', node, role: 'voter', at });
 }

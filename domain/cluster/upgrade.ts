@@ -71,6 +71,7 @@ export type UpgradeCommand = Timed<
 
 export type UpgradeEvent = Timed<
   | ({ type: 'UpgradeBegun' } & UpgradeRequest)
+  /** `way` is the gateway's upgrade mode. */
   | { type: 'UpgradeStepBegun'; name: string; step: UpgradeStep; way: UpgradeMode }
   | { type: 'GatewayUpgraded'; name: string; version: string }
   | { type: 'UpgradeStopped'; name: string; step: UpgradeStep; cause: string }
@@ -101,7 +102,7 @@ const RESUME_STEP: Readonly<Record<UpgradeStep, UpgradeStep>> = {
 
 /** The state is the latest upgrade, or null. */
 export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | null, UpgradeRefusal> = {
-  zero: null,
+  initialState: null,
   schemas: {
     UpgradeBegun: 1,
     UpgradeStepBegun: 1,
@@ -172,8 +173,8 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
         return { ...next, state: 'stopped', cause: event.cause };
       case 'UpgradeResumed': {
         const { gateways, step, withoutDrain } = event;
-        const way = step === 'wait' ? null : upgrade.way;
-        return { ...next, state: 'running', cause: '', gateways, step, way, withoutDrain };
+        const mode = step === 'wait' ? null : upgrade.way;
+        return { ...next, state: 'running', cause: '', gateways, step, way: mode, withoutDrain };
       }
       case 'UpgradeEnded':
         return { ...next, state: event.end };

@@ -23,13 +23,13 @@ interface Typed {
 
 export interface Decider<Command, Event extends Typed, State, Refusal extends string = never> {
   /** State of a stream without events. */
-  readonly zero: State;
+  readonly initialState: State;
   decide(command: Command, state: State): Decision<Event, Refusal>;
   evolve(state: State, event: Event): State;
   /** The schema version that is written for each event type. */
   readonly schemas: Readonly<Record<Event['type'], number>>;
   /** The oldest schema version that can represent this particular event, so that older gateways in a cluster can read it. */
-  schemaOf?(event: Event): number;
+  minSchemaVersion?(event: Event): number;
 }
 
 export function accept<Event>(...events: readonly Event[]): Decision<Event, never> {
@@ -53,11 +53,11 @@ export class EventFormatError extends Error {
 }
 
 export function encodeEvent<Event extends Typed>(
-  decider: Pick<Decider<never, Event, unknown>, 'schemas' | 'schemaOf'>,
+  decider: Pick<Decider<never, Event, unknown>, 'schemas' | 'minSchemaVersion'>,
   event: Event,
 ): EncodedEvent {
   const { type, ...fields } = event;
-  const schema = decider.schemaOf?.(event) ?? decider.schemas[type as Event['type']];
+  const schema = decider.minSchemaVersion?.(event) ?? decider.schemas[type as Event['type']];
   return { kind: type, schema, payload: canonicalJson(fields) };
 }
 
@@ -80,7 +80,7 @@ export function foldStream<Command, Event extends Typed, State, Refusal extends 
   decider: Decider<Command, Event, State, Refusal>,
   stored: Iterable<EncodedEvent>,
 ): State {
-  let state = decider.zero;
+  let state = decider.initialState;
   for (const event of stored) state = decider.evolve(state, decodeEvent<Event>(decider, event));
   return state;
 }

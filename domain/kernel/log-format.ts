@@ -145,7 +145,7 @@ export type LogFormatRaised = Timed<{
 
 /** The state is the log's current format, which never decreases. */
 export const logFormatDecider: Decider<RaiseLogFormat, LogFormatRaised, number> = {
-  zero: 1,
+  initialState: 1,
   decide: ({ format, at }, current) =>
     format > current ? accept({ type: 'LogFormatRaised', format, at }) : accept(),
   evolve: (_, { format }) => format,

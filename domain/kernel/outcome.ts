@@ -59,6 +59,7 @@ export interface Failure {
   readonly detail: string;
 }
 
+/** `mail` is the stage's result: the message in the form that the next stage takes. */
 export type Outcome<T> = { readonly kind: 'continue'; readonly mail: T } | Failure;
 
 export const proceed = <T>(mail: T): Outcome<T> => ({ kind: 'continue', mail });

@@ -21,6 +21,7 @@ export interface ChangeProcedure extends SettingProcedure {
   readonly input?: z.ZodType;
   readonly needsReason?: true;
   readonly dangerous?: true;
+  /** Whether API tokens may call it. */
   readonly tokens?: boolean;
   /** The approvable action, if a change can make messages or passwords reach somebody new. */
   readonly exposes?: string;
@@ -58,7 +59,7 @@ interface Declaration<Name, Field, Schema extends z.ZodType, Refusal, Facts, Adm
   /** Gives equivalent values one form, so that a change without effect records nothing. */
   normalise?(value: z.output<Schema>): NoInfer<z.output<Schema>>;
   /** Why a value that matches the schema is rejected, or null. The caller passes `facts` in the command. */
-  refusal?(value: z.output<Schema>, facts: Facts): Refusal | null;
+  validate?(value: z.output<Schema>, facts: Facts): Refusal | null;
   /** The value as the event has it, if that differs. */
   store?(value: z.output<Schema>): unknown;
   /** Completes a stored value, which may be older than some of its fields. */
@@ -114,14 +115,14 @@ export function defineSetting<
     field,
     schema: schema as Schema & z.ZodType<Value>,
     admin,
-    zero: initial,
+    initialState: initial,
     schemas: { [type]: versions?.newest ?? 1, ...declaration.otherEvents },
-    schemaOf: (event) => versions?.oldestFor(readValue(event)) ?? 1,
+    minSchemaVersion: (event) => versions?.oldestFor(readValue(event)) ?? 1,
     decide(command, before) {
       const parsed = schema.safeParse(command.value);
       if (!parsed.success) return refuse('malformed');
       const value = declaration.normalise ? declaration.normalise(parsed.data) : parsed.data;
-      const refusal = declaration.refusal?.(value, command);
+      const refusal = declaration.validate?.(value, command);
       if (refusal) return refuse(refusal);
       if (isSameJson(value, before)) return accept();
       const stored = declaration.store ? declaration.store(value) : value;

@@ -45,7 +45,7 @@ export const directClaim = (from: string | null): AuthorClaim => ({
 
 export interface LocalUsers {
   /** The address is in one of our mail domains. */
-  isOurs(address: string): boolean;
+  isInternal(address: string): boolean;
   /** The address belongs to a licensed user. */
   isUser(address: string): boolean;
 }
@@ -69,7 +69,7 @@ export function resolveAuthor(claim: AuthorClaim, mailFrom: string | null, users
     !hasCalendar ||
     from === null ||
     sentBy === null ||
-    !users.isOurs(sentBy) ||
+    !users.isInternal(sentBy) ||
     isSameAddress(sentBy, from)
   )
     return author;
@@ -82,11 +82,11 @@ function resolveClaimedAuthor(claim: AuthorClaim, mailFrom: string | null, users
   const { from, sentBy, isForwarded, isBounce } = claim;
   if (isBounce) return noAuthor(reason('cause.deliveryReport'));
   if (isForwarded) return noAuthor(reason('cause.redirected'));
-  if (from !== null && !users.isOurs(from)) return noAuthor(reason('cause.externalFrom'));
+  if (from !== null && !users.isInternal(from)) return noAuthor(reason('cause.externalFrom'));
   if (mailFrom === null) return from === null ? noAuthor(reason('cause.noSender')) : authoredBy(from);
   const isRewritten = isRewrittenSender(mailFrom);
   if (from === null) {
-    return users.isOurs(mailFrom) && !isRewritten
+    return users.isInternal(mailFrom) && !isRewritten
       ? authoredBy(mailFrom)
       : noAuthor(reason('cause.senderNotInternal'));
   }
@@ -111,8 +111,8 @@ export function findExternalSender(
   users: LocalUsers,
 ): ExternalSender | null {
   if (mailFrom === null || author.address !== null) return null;
-  if (users.isOurs(mailFrom) && !isRewrittenSender(mailFrom)) return null;
-  return { wroteTo: claim.addressedTo.find((address) => users.isOurs(address)) ?? null };
+  if (users.isInternal(mailFrom) && !isRewrittenSender(mailFrom)) return null;
+  return { wroteTo: claim.addressedTo.find((address) => users.isInternal(address)) ?? null };
 }
 
 /**
@@ -125,7 +125,7 @@ const isSameAddress = (a: string, b: string): boolean => addressKey(a) === addre
 
 /** Bounce addresses often have a host name of their own: `bounces.example.org`. */
 const isInLocalDomain = (address: string, users: LocalUsers): boolean =>
-  parentDomainAddresses(address).some((candidate) => users.isOurs(candidate));
+  parentDomainAddresses(address).some((candidate) => users.isInternal(candidate));
 
 /** A placeholder address in the domain of `address` and in each of its parent domains, innermost first. */
 function parentDomainAddresses(address: string): string[] {

@@ -13,7 +13,7 @@ import { extractAbsenceNotice } from './absence-notice.ts';
 import { getHeaderAddresses, isBounce } from './author-claim.ts';
 import { hasCalendar } from './structure/meeting-request.ts';
 import { decodeTextPart, findOpeningTexts } from './structure/text-parts.ts';
-import { attachedHeader, parseMessageIds, readMessageIds, subjectTopicKey } from './thread-keys.ts';
+import { parseMessageIds, readAttachedHeader, readMessageIds, subjectTopicKey } from './thread-keys.ts';
 
 /** RFC 3464 §2.3.3, most important first. */
 export const DELIVERY_ACTIONS = ['failed', 'delayed', 'delivered', 'relayed', 'expanded'] as const;
@@ -131,7 +131,7 @@ function parseReceipt(octets: Octets, root: MimeEntity): AutomaticMessage | null
 
 function parseBounce(octets: Octets, root: MimeEntity): AutomaticMessage {
   const returnedHeader =
-    root.children.map((part) => attachedHeader(octets, part)).find((header) => header !== null) ??
+    root.children.map((part) => readAttachedHeader(octets, part)).find((header) => header !== null) ??
     findHeaderInText(octets, root);
   const original = {
     originalId:

@@ -59,7 +59,7 @@ export interface ParticipantFacts {
   readonly author: Author;
   readonly publicSigners?: PublicSigners;
   /** The sender's user attributes. */
-  readonly senderPerson: UserFacts;
+  readonly senderUser: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: Marks;
   readonly recipients: readonly (EncryptionKeys & {
@@ -68,9 +68,9 @@ export interface ParticipantFacts {
     readonly enrolled: boolean;
     readonly ruleSet: { readonly organisation: string };
     readonly isSenderInOtherOrganisation?: boolean;
-    readonly senderPerson?: UserFacts;
+    readonly senderUser?: UserFacts;
     /** The recipient's user attributes. */
-    readonly person: UserFacts;
+    readonly user: UserFacts;
     /** The recipient is in another organisation on this cluster, so the message is received again. */
     readonly comesBack?: boolean;
     readonly keySearch: Reason;
@@ -93,24 +93,27 @@ export function classifyMessage(
   const properties = extractMessageProperties(mail.octets, mail.entity);
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
-  const wordsGiven = acceptsCommands ? properties.commandCandidates : [];
+  const commandWords = acceptsCommands ? properties.commandCandidates : [];
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   const addressed = new Set(
     hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
   );
   return {
     ...mail,
-    facts: mailFacts(mail, participants, properties, commandFacts(wordsGiven, commands)),
-    wordsGiven,
+    facts: buildMailFacts(mail, participants, properties, commandFacts(commandWords, commands)),
+    wordsGiven: commandWords,
     from: from.ok ? from.address.text : null,
     recipientFacts: new Map(
-      participants.recipients.map((recipient) => [recipient.address, recipientFacts(recipient, addressed)]),
+      participants.recipients.map((recipient) => [
+        recipient.address,
+        buildRecipientFacts(recipient, addressed),
+      ]),
     ),
-    visible: visibleRecipients(mail.entity.header),
+    visibleRecipients: findVisibleRecipients(mail.entity.header),
   };
 }
 
-function mailFacts(
+function buildMailFacts(
   mail: ParsedMail,
   participants: ParticipantFacts,
   properties: MessageProperties,
@@ -141,7 +144,7 @@ function mailFacts(
     ...(participants.publicSigners && { publicSigners: participants.publicSigners }),
     senderIsOurs: participants.sender?.isInternal ?? participants.author.address !== null,
     senderEnrolled: participants.sender?.enrolled ?? false,
-    senderPerson: participants.senderPerson,
+    senderPerson: participants.senderUser,
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
     attachments:
@@ -165,7 +168,7 @@ function mailFacts(
 }
 
 /** The facts about one recipient that rules can test. */
-function recipientFacts(
+function buildRecipientFacts(
   recipient: ParticipantFacts['recipients'][number],
   addressed: ReadonlySet<string>,
 ): RecipientFacts {
@@ -175,8 +178,8 @@ function recipientFacts(
     enrolled: recipient.enrolled,
     organisation: recipient.ruleSet.organisation,
     ...(recipient.isSenderInOtherOrganisation && { senderIsOther: true }),
-    ...(recipient.senderPerson && { senderPerson: recipient.senderPerson }),
-    person: recipient.person,
+    ...(recipient.senderUser && { senderPerson: recipient.senderUser }),
+    person: recipient.user,
     ...(recipient.comesBack && { comesBack: true }),
     possible: {
       smime: recipient.certificate !== null,
@@ -199,18 +202,18 @@ function recipientFacts(
     ...(recipient.mayUseDomainKey && { mayUseDomainKey: true }),
     form: recipient.form,
     exactProfile: recipient.exactProfile,
-    ...(recipient.client && { client: clientFacts(recipient.client) }),
+    ...(recipient.client && { client: buildClientFacts(recipient.client) }),
     ...(recipient.absent && {
       absent: {
         alone: recipient.absent.alone,
-        readers: recipient.absent.readers.map((delegate) => delegateFacts(delegate, addressed)),
+        readers: recipient.absent.readers.map((delegate) => buildDelegateFacts(delegate, addressed)),
       },
     }),
   };
 }
 
 /** Delegates read mail in a mail client; they are never sent a password-protected PDF. */
-const delegateFacts = (
+const buildDelegateFacts = (
   delegate: Absence['readers'][number],
   addressed: ReadonlySet<string>,
 ): DelegateFacts => ({
@@ -230,15 +233,15 @@ const delegateFacts = (
     webmail: reason('cause.notForDelegates'),
   },
   ...(delegate.failedLookup && { failedLookups: [delegate.failedLookup] }),
-  ...(delegate.client && { client: clientFacts(delegate.client) }),
+  ...(delegate.client && { client: buildClientFacts(delegate.client) }),
 });
 
-const clientFacts = (keys: ClientKeys): ClientFacts => ({
+const buildClientFacts = (keys: ClientKeys): ClientFacts => ({
   possible: { smime: keys.certificate !== null, openpgp: keys.openPgpKey !== null },
   impossibleBecause: { smime: keys.noCertificateReason, openpgp: keys.noOpenPgpKeyReason },
 });
 
 /** All addresses in To and Cc. To be safe, a field that cannot be parsed makes nobody visible. */
-export function visibleRecipients(header: Header): Set<string> {
+export function findVisibleRecipients(header: Header): Set<string> {
   return new Set(getHeaderAddresses(header, ['to', 'cc']).map(addressKey));
 }

@@ -6,7 +6,7 @@
 import { addressKey, findByAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/planning/plan.ts';
-import type { PlannedMail, Version } from './stages.ts';
+import type { MessageVersion, PlannedMail } from './stages.ts';
 import { conversionTokens } from './status/conversions.ts';
 
 export interface CopyGroup {
@@ -14,7 +14,7 @@ export interface CopyGroup {
   /** The position of `copy` in the plans of `plannedFor`. */
   readonly pass: number;
   readonly copy: Copy;
-  readonly version: Version;
+  readonly version: MessageVersion;
   /** The addresses that the message is delivered to. */
   readonly recipients: readonly EnvelopeRecipient[];
   /** Whose keys it is encrypted to: the original envelope recipients (even if it is redirected), or `protectFor`. */
@@ -53,8 +53,8 @@ export function groupCopies(
   separate: ReadonlySet<string> = new Set(),
 ): CopyGroup[] {
   const groups = new Map<string, PartialGroup>();
-  const toUndecrypted = undecryptedVersions(mail);
-  const versions = new Map<Version, number>();
+  const toUndecrypted = createUndecryptedMapper(mail);
+  const versions = new Map<MessageVersion, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
   for (let pass = 0; pass < passes; pass++) {
     for (const plan of mail.plans) {
@@ -68,6 +68,7 @@ export function groupCopies(
       const algorithms = (contentEncryption(encrypt) ?? sign) === 'smime' ? traits.algorithms(reader) : '';
       const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
       const isExtra = isAdditionalCopy(copy, plan);
+      const isSeparate = copy.deliverTo === plan.recipient && separate.has(plan.recipient);
       const key = JSON.stringify([
         pass,
         versions.get(version),
@@ -76,7 +77,7 @@ export function groupCopies(
         language,
         traits.organisation(plan.recipient),
         isExtra,
-        copy.deliverTo === plan.recipient && separate.has(plan.recipient) && addressKey(plan.recipient),
+        isSeparate && addressKey(plan.recipient),
         mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
       const group: PartialGroup = groups.get(key) ?? {
@@ -121,8 +122,8 @@ function toEnvelopeRecipient({ header }: PlannedMail, address: string, copy: Cop
 }
 
 /** Maps each decrypted version to a single object with the octets as received and the verdict from decryption. */
-function undecryptedVersions(mail: PlannedMail): (version: Version) => Version {
-  const cache = new Map<Version, Version>();
+function createUndecryptedMapper(mail: PlannedMail): (version: MessageVersion) => MessageVersion {
+  const cache = new Map<MessageVersion, MessageVersion>();
   return (version) => {
     if (!version.opened) return version;
     const result = cache.get(version) ?? {
@@ -146,7 +147,7 @@ function groupKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
     encrypt === 'pdf' ||
     encrypt === 'webmail' ||
     copy.linksFiles === true ||
-    (encrypt !== null && !mail.visible.has(addressKey(recipient)));
+    (encrypt !== null && !mail.visibleRecipients.has(addressKey(recipient)));
   // An address that is listed twice, in any letter case, has one mailbox and gets the message once.
   const owner = encrypt === 'webmail' ? addressKey(recipient) : recipient;
   return [rest, redirectTarget, needsOwnCopy ? owner : ''];

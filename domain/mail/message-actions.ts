@@ -52,12 +52,12 @@ export type DomainQueueActed = Timed<{
 }>;
 
 export interface RecordAction {
-  readonly type: 'RecordAct';
+  readonly type: 'RecordAction';
   readonly act: MessageAction | DomainQueueActed;
 }
 
 export const messageActionsDecider: Decider<RecordAction, MessageAction | DomainQueueActed, null> = {
-  zero: null,
+  initialState: null,
   decide: ({ act }) =>
     accept(
       act.type === 'DomainQueueActed' ? act : { ...act, recipients: act.recipients.slice(0, RECIPIENTS_MAX) },

@@ -9,7 +9,7 @@ import { withContextWords } from '#domain/policy/commands/status-tag-words.ts';
 import type { AttachmentFacts, SensitivityLabel } from '#domain/policy/facts.ts';
 import { isAutomatic, isFromList } from './notices/notice.ts';
 import { estimateFileBytes, findSeparableFiles } from './separate-files.ts';
-import { collectAttachmentFacts } from './structure/carried-files.ts';
+import { collectAttachmentFacts } from './structure/attachment-facts.ts';
 import { isMeetingRequest } from './structure/meeting-request.ts';
 import { findProtections } from './structure/protection-kind.ts';
 import { isReplyOrForward } from './thread-keys.ts';

@@ -39,22 +39,22 @@ export interface ClassifiedMail extends ParsedMail {
   /** Keyed by envelope recipient address. */
   readonly recipientFacts: ReadonlyMap<string, RecipientFacts>;
   /** The `addressKey` of each recipient in To or Cc. All others are Bcc recipients. */
-  readonly visible: ReadonlySet<string>;
+  readonly visibleRecipients: ReadonlySet<string>;
   /** The authentication results for an incoming message, before any processing. Null if no checks were run. */
   readonly checked?: CheckedMail | null;
 }
 
 /** The message as a subset of its recipients gets it: decrypted with their keys, or as received. */
-export interface Version extends Conversions {
+export interface MessageVersion extends Conversions {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
   /** The gateway decrypted or unwrapped the message. */
   readonly opened: boolean;
   /** The names (one word each) of the key files that were imported and removed from the message. */
-  readonly takenOut?: readonly string[];
+  readonly removedKeyFiles?: readonly string[];
   /** Any remaining `winmail.dat` has already been unpacked, and is kept only for content that has no MIME equivalent. */
-  readonly unpacked?: boolean;
+  readonly isWinmailUnpacked?: boolean;
   /** For the trace: what else was changed, or deliberately left unchanged. */
   readonly notes?: readonly string[];
   /** The protection also covers the header, so From, To and Subject are as the signer wrote them. */
@@ -65,7 +65,7 @@ export interface Version extends Conversions {
 
 export interface DecryptedMail extends ClassifiedMail {
   /** By recipient; recipients with the same plaintext share one. */
-  readonly versions: ReadonlyMap<string, Version>;
+  readonly versions: ReadonlyMap<string, MessageVersion>;
 }
 
 export interface PlannedMail extends DecryptedMail {
@@ -160,7 +160,7 @@ export interface OutgoingNotice {
   readonly zone: Zone;
   readonly pieces: readonly Uint8Array[];
   /** A delivery report quotes the sender's own message instead of this one, which the sender has never seen. */
-  readonly standsForMessage?: true;
+  readonly reportQuotesOriginal?: true;
   /** The recipients who cannot open the message without a password in this notice. */
   readonly passwordRecipients?: readonly string[];
   /** The rule notices that this message fulfils. */

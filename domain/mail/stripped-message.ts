@@ -50,8 +50,9 @@ export function buildStrippedMessage(
   const { stripping, language, boundary } = options;
   const canQuote = stripping === 'quotes';
   const [author = ''] = getHeaderAddresses(header, ['from']);
-  const wording = (textLanguage: Language) => getWording(message, author, reportTexts(textLanguage));
-  const { title } = wording(language);
+  const wordingForLanguage = (textLanguage: Language) =>
+    getWording(message, author, reportTexts(textLanguage));
+  const { title } = wordingForLanguage(language);
   const subject = canQuote ? fullSubject(message, header, title, reportTexts(language)) : title;
   const fields = Buffer.concat([
     ...header.fields.filter(({ key }) => RETAINED_FIELDS.has(key)).map(({ raw }) => raw),
@@ -60,21 +61,21 @@ export function buildStrippedMessage(
     structuredField('MIME-Version', '1.0'),
   ]);
   const explanation = reportLanguages(language)
-    .map((textLanguage) => wording(textLanguage).text)
+    .map((textLanguage) => wordingForLanguage(textLanguage).text)
     .join('\n\n--\n\n');
-  const report = (type: string, ...parts: Chunks[]): Uint8Array =>
+  const buildReport = (type: string, ...parts: Chunks[]): Uint8Array =>
     concatChunks(
       multipart(fields, `multipart/report; report-type=${type}`, boundary, [textPart(explanation), ...parts]),
     );
   switch (message.kind) {
     case 'bounce':
-      return report(
+      return buildReport(
         'delivery-status',
         deliveryStatusPart(message, options.reportingMta),
         ...returnedHeaderPart(message, canQuote),
       );
     case 'receipt':
-      return report('disposition-notification', dispositionPart(message));
+      return buildReport('disposition-notification', dispositionPart(message));
     default:
       return concatChunks([
         fields,
@@ -133,7 +134,7 @@ function bounceWording(recipients: readonly ReportedRecipient[], t: Texts): { ti
   return { title: sections[0]?.title ?? '', text: sections.map(({ text }) => text).join('\n\n') };
 }
 
-/** By the subject and detail of the status code (RFC 3463 §3). */
+/** Failure causes, keyed by the subject and detail of the status code (RFC 3463 §3). */
 const CAUSES: Readonly<Record<string, 'unknownAddress' | 'mailboxFull' | 'tooLarge'>> = {
   '1.1': 'unknownAddress',
   '1.10': 'unknownAddress',

@@ -49,7 +49,7 @@ const COMMON_PREFIX =
   /^(?:\s*\p{L}{1,12} ?[:：])*?\s*(?:re|res|r|i|fwd?|aw|wg|wtr|antw|doorst|tr|réf?|rv|enc|sv|vs|vb|vl|odp|pd|ynt|回复|答复|转发|回覆|轉寄|返信|転送) ?[:：]/iu;
 
 /** Stands for an attached message that could not be read, and so may belong to a protected conversation. */
-export const UNREAD_MESSAGE_KEY = 'unread:';
+export const UNREADABLE_MESSAGE_KEY = 'unread:';
 
 /** Among the keys of a forward that Thunderbird wrote. It drops the original's References, and with them our own entry. */
 export const BARE_FORWARD_KEY = 'forward:';
@@ -70,7 +70,7 @@ export function ownThreadKeys(header: Header): string[] {
     ...readMessageIds(header, 'message-id').slice(0, 1),
     ...readMessageIds(header, 'references').slice(0, 1),
   ];
-  const index = threadIndex(header);
+  const index = readThreadIndex(header);
   // Some clients write no references, and Exchange gives a message without an index one that the gateway never sees.
   return [...ids, ...(index ? [indexKey(index)] : []), topicKey(untaggedSubject(header))];
 }
@@ -78,15 +78,15 @@ export function ownThreadKeys(header: Header): string[] {
 /** The keys of the messages that this one replies to, forwards or has attached. */
 export function referencedKeys(octets: Octets, root: MimeEntity): string[] {
   const keys = parentKeys(root.header);
-  // It names only its parent, which may be a colleague's forward that never passed the gateway.
+  // A Thunderbird forward names only its parent, which may be a colleague's forward that never passed the gateway.
   if (readMessageIds(root.header, 'x-forwarded-message-id').length > 0)
     keys.push(BARE_FORWARD_KEY, ...parentTopicKeys(root.header));
   for (const entity of walkEntities(root)) {
-    const attached = attachedHeader(octets, entity);
+    const attached = readAttachedHeader(octets, entity);
     if (!attached) continue;
     keys.push(...messageIdKeys(attached), ...parentKeys(attached));
     // A copy from Sent Items may lack the Message-ID that the mail server assigned.
-    const index = threadIndex(attached);
+    const index = readThreadIndex(attached);
     if (index) keys.push(indexKey(index));
   }
   return [...new Set(keys)];
@@ -98,14 +98,14 @@ export const tagKeys = (header: Header): string[] =>
 /** Stricter than the search for a parent, which may take `HR:` for a prefix because a wrong guess only adds protection. */
 export const isReplyOrForward = (header: Header): boolean =>
   REFERENCE_FIELDS.some((name) => readMessageIds(header, name).length > 0) ||
-  (threadIndex(header)?.length ?? 0) > INDEX_ROOT_BYTES ||
+  (readThreadIndex(header)?.length ?? 0) > INDEX_ROOT_BYTES ||
   COMMON_PREFIX.test(untaggedSubject(header));
 
 export const messageIdKeys = (header: Header): string[] => readMessageIds(header, 'message-id');
 
 function parentKeys(header: Header): string[] {
   const ids = REFERENCE_FIELDS.flatMap((name) => readMessageIds(header, name));
-  const index = threadIndex(header);
+  const index = readThreadIndex(header);
   if (!index)
     return ids.length === 0 && COMMON_PREFIX.test(untaggedSubject(header)) ? parentTopicKeys(header) : ids;
   if (ids.length > 0) return [...ids, indexKey(index)];
@@ -129,7 +129,7 @@ export function parseMessageIds(values: readonly string[]): string[] {
   return ids.map((id) => `<${id.replace(/[\s<>]/g, '')}>`).filter((id) => !PLACEHOLDER_ID.test(id));
 }
 
-function threadIndex(header: Header): Buffer | null {
+function readThreadIndex(header: Header): Buffer | null {
   const value = firstValue(header, 'thread-index');
   if (value === null) return null;
   const index = Buffer.from(decodeEncodedWords(value), 'base64');
@@ -167,7 +167,7 @@ function stripTags(text: string): string {
 }
 
 /** Null if the entity is neither an attached message nor the header of one, as a delivery report returns it. */
-export function attachedHeader(octets: Octets, entity: MimeEntity): Header | null {
+export function readAttachedHeader(octets: Octets, entity: MimeEntity): Header | null {
   const isMessage = /^(?:message\/(?:rfc822|global|global-headers)|text\/rfc822-headers)$/.test(
     entity.contentType.value,
   );

@@ -59,7 +59,7 @@ export const oneTimeCodeDecider: Decider<
   OneTimeCode,
   'too-many' | 'expired'
 > = {
-  zero: { id: '', issuedAt: [], failures: 0 },
+  initialState: { id: '', issuedAt: [], failures: 0 },
   schemas: { OneTimeCodeIssued: 1, OneTimeCodeAccepted: 1, OneTimeCodeRejected: 1 },
 
   decide(command, code) {
@@ -80,12 +80,12 @@ export const oneTimeCodeDecider: Decider<
     switch (event.type) {
       case 'OneTimeCodeIssued': {
         const { id, at } = event;
-        // Events that were made offline arrive late.
+        // Events recorded offline can arrive out of order.
         const issuedAt = [...code.issuedAt.filter((time) => time > at - DAY_MS), at].sort((a, b) => a - b);
         return { id, issuedAt, failures: id === code.id ? code.failures : 0 };
       }
       case 'OneTimeCodeAccepted':
-        return oneTimeCodeDecider.zero;
+        return oneTimeCodeDecider.initialState;
       case 'OneTimeCodeRejected':
         return { ...code, failures: code.failures + 1 };
     }

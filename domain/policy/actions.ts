@@ -131,26 +131,29 @@ export const passSchema = z.strictObject({
 export type Action = z.infer<typeof actionSchema>;
 export type Pass = z.infer<typeof passSchema>;
 
-/** How often an action may appear in a pass. `beside`: once, even next to an `alone` action, but never as the only action. */
-const CARDINALITY: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'beside'>> = {
-  nothing: 'alone',
+/**
+ * How often an action may appear in a pass. `auxiliary`: once, even next to an `exclusive` action, but
+ * never as the only action.
+ */
+const CARDINALITY: Readonly<Record<Action['do'], 'exclusive' | 'once' | 'repeatable' | 'auxiliary'>> = {
+  nothing: 'exclusive',
   sign: 'once',
   encrypt: 'once',
   decrypt: 'once',
-  scan: 'beside',
+  scan: 'auxiliary',
   verify: 'once',
   attachKeys: 'once',
   linkFiles: 'once',
-  addHeader: 'often',
-  deleteHeader: 'often',
-  backToSender: 'alone',
-  hold: 'alone',
-  delete: 'alone',
-  forward: 'beside',
-  route: 'beside',
-  makeKeys: 'often',
-  acknowledge: 'beside',
-  alert: 'beside',
+  addHeader: 'repeatable',
+  deleteHeader: 'repeatable',
+  backToSender: 'exclusive',
+  hold: 'exclusive',
+  delete: 'exclusive',
+  forward: 'auxiliary',
+  route: 'auxiliary',
+  makeKeys: 'repeatable',
+  acknowledge: 'auxiliary',
+  alert: 'auxiliary',
 };
 export const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
 
@@ -165,7 +168,7 @@ export const getSignInMethods = (action: Action): z.infer<typeof signIn> | undef
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
 
 /** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
-export function passOrderProblems(passes: readonly Pass[]): [number, Reason][] {
+export function findPassOrderProblems(passes: readonly Pass[]): [number, Reason][] {
   const findTerminalAction = ({ actions }: Pass): string | null =>
     actions.find((action) => TERMINAL_ACTIONS.includes(action.do))?.do ?? null;
   const isUnencrypted = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
@@ -173,7 +176,7 @@ export function passOrderProblems(passes: readonly Pass[]): [number, Reason][] {
     const earlierTerminal = passes
       .slice(0, index)
       .map(findTerminalAction)
-      .find((end) => end !== null);
+      .find((terminalAction) => terminalAction !== null);
     if (earlierTerminal) return [[index, reason('problem.passUnreached', { action: earlierTerminal })]];
     if (findTerminalAction(pass) === 'hold' && index > 0)
       return [
@@ -182,30 +185,32 @@ export function passOrderProblems(passes: readonly Pass[]): [number, Reason][] {
     const hasScan = ({ actions }: Pass): boolean => actions.some((action) => action.do === 'scan');
     if (hasScan(pass) && passes.slice(0, index).some(hasScan))
       return [[index, reason('problem.actionTwice', { action: 'scan' })]];
-    const duplicates = passes
+    const hasConflictingCopy = passes
       .slice(0, index)
       .filter((other) => other.deliverTo === pass.deliverTo && !isRedirected(other) && !isRedirected(pass))
       .some((other) => findTerminalAction(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
-    return duplicates ? [[index, reason('problem.bothCopies')]] : [];
+    return hasConflictingCopy ? [[index, reason('problem.bothCopies')]] : [];
   });
 }
 
 /** Finds mutually exclusive actions, which the schema cannot detect. */
-export function passProblems(pass: Pass): Reason[] {
+export function findPassProblems(pass: Pass): Reason[] {
   const { actions, deliverTo } = pass;
   const names = actions.map((action) => action.do);
-  const main = names.filter((name) => CARDINALITY[name] !== 'beside' && name !== 'makeKeys');
-  const alone = main.find((name) => CARDINALITY[name] === 'alone');
+  const mainActions = names.filter((name) => CARDINALITY[name] !== 'auxiliary' && name !== 'makeKeys');
+  const exclusiveAction = mainActions.find((name) => CARDINALITY[name] === 'exclusive');
   const duplicates = names.filter(
     (name, i) =>
-      (CARDINALITY[name] === 'once' || CARDINALITY[name] === 'beside') && names.indexOf(name) !== i,
+      (CARDINALITY[name] === 'once' || CARDINALITY[name] === 'auxiliary') && names.indexOf(name) !== i,
   );
   const terminal = names.find((name) => TERMINAL_ACTIONS.includes(name));
   return [
-    ...(alone && main.length > 1 ? [reason('problem.actionAlone', { action: alone })] : []),
+    ...(exclusiveAction && mainActions.length > 1
+      ? [reason('problem.actionAlone', { action: exclusiveAction })]
+      : []),
     ...[...new Set(duplicates)].map((name) => reason('problem.actionTwice', { action: name })),
     // Otherwise a rule that was only meant to notify someone would send the message unencrypted, or not at all.
-    ...(main.length === 0 ? [reason('problem.mainActionMissing', { action: String(names[0]) })] : []),
+    ...(mainActions.length === 0 ? [reason('problem.mainActionMissing', { action: String(names[0]) })] : []),
     ...(terminal && names.includes('forward') ? [`'forward' has no effect together with '${terminal}'`] : []),
     ...(terminal && names.includes('scan') ? [`'scan' has no effect together with '${terminal}'`] : []),
     ...(terminal && names.includes('route') ? [reason('problem.routeUnused', { action: terminal })] : []),

@@ -116,6 +116,7 @@ export interface MailFacts {
   readonly automatic?: 'bounce' | 'report' | 'receipt' | 'absence' | 'reply' | 'unrecognised';
   /** Absent if there are none. */
   readonly publicSigners?: PublicSigners;
+  /** The sender is in one of the gateway's mail domains. */
   readonly senderIsOurs: boolean;
   readonly senderEnrolled: boolean;
   /** The combined directory data of the envelope sender and the author; absent if neither is listed. */

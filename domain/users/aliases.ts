@@ -17,7 +17,7 @@ const escapeCharacter = (character: string): string => `\\${character.charCodeAt
 export const isAddress = (name: string): boolean => /@[^,]*$/.test(name);
 
 /** The key for a distinguished name, escaped so that it never ends like an email address. */
-export const distinguishedKey = (name: string): string =>
+export const distinguishedNameKey = (name: string): string =>
   entryKey(normaliseDn(name)).replace(/@(?=[^,]*$)/g, escapeCharacter);
 
 /** The key for a `uid`. */
@@ -32,8 +32,8 @@ export const displayNameAlias = (name: string): string => `${DISPLAY_NAME_PREFIX
 
 /** Prefers a full name to an account name. Earlier versions stored names in lower case, so those are capitalised. */
 export function findDisplayName({ also }: ListEntry): string | null {
-  const names = also.filter((item) => item.startsWith(DISPLAY_NAME_PREFIX)).map(stripNamePrefix);
-  const name = names.find((item) => item.includes(' ')) ?? names[0] ?? null;
+  const names = also.filter((alias) => alias.startsWith(DISPLAY_NAME_PREFIX)).map(stripNamePrefix);
+  const name = names.find((candidate) => candidate.includes(' ')) ?? names[0] ?? null;
   if (name === null || name !== name.toLowerCase()) return name;
   return name.replace(/(?<=^|[\s-])\p{Ll}/gu, (letter) => letter.toUpperCase());
 }
@@ -46,10 +46,10 @@ export const groupAddressKey = (group: string): string =>
   `${GROUP_PREFIX}${entryKey(group).replace(/@/g, escapeCharacter)}`;
 
 export const isGroupAddress = ({ also }: ListEntry): boolean =>
-  also.some((item) => item.startsWith(GROUP_PREFIX));
+  also.some((alias) => alias.startsWith(GROUP_PREFIX));
 
 /** The key for an `objectGUID` or `entryUUID`, which survives any renaming. */
 export const idKey = (id: string): string => `${ID_PREFIX}${entryKey(id).replace(/@/g, escapeCharacter)}`;
 
 export const listEntryIds = ({ also }: ListEntry): string[] =>
-  also.filter((item) => item.startsWith(ID_PREFIX));
+  also.filter((alias) => alias.startsWith(ID_PREFIX));

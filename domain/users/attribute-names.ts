@@ -41,13 +41,13 @@ export const DIRECTORY_ATTRIBUTES: readonly string[] = [
 ];
 
 const ATTRIBUTE_BY_HEADING = new Map(
-  Object.entries(STANDARD_HEADINGS).flatMap(([name, titles]) =>
-    titles.map((title) => [title, name] as const),
+  Object.entries(STANDARD_HEADINGS).flatMap(([name, headings]) =>
+    headings.map((heading) => [heading, name] as const),
   ),
 );
 
 /** The standard attribute for a column heading or a name in a rule, or null if there is none. */
-export function standardAttribute(rawName: string): string | null {
+export function findStandardAttribute(rawName: string): string | null {
   const normalized = rawName.toLowerCase().replace(/[\s._-]+/g, '');
   // The custom attributes of Active Directory and Exchange.
   const custom = /^(?:extension|custom)attribute(\d{1,2})$/.exec(normalized);
@@ -69,7 +69,7 @@ const EXTRA_HEADINGS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** `key` is a heading in lower case, without spaces and punctuation. */
-export const headerAttribute = (key: string): string | null =>
+export const findAttributeByHeading = (key: string): string | null =>
   Object.keys(EXTRA_HEADINGS).find((name) => EXTRA_HEADINGS[name]?.includes(key)) ?? null;
 
-export const attributeName = (rawName: string): string => standardAttribute(rawName) ?? rawName.trim();
+export const attributeName = (rawName: string): string => findStandardAttribute(rawName) ?? rawName.trim();

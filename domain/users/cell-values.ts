@@ -82,7 +82,7 @@ export function commonName(name: string): string {
   return toSingleLine(decoded.replace(/\\(.)/gs, '$1'));
 }
 
-export interface FoundAddresses {
+export interface ParsedCellAddresses {
   /** Canonical, in lower case. */
   readonly addresses: readonly string[];
   /** Values that are not valid addresses. */
@@ -93,14 +93,14 @@ export interface FoundAddresses {
 const X400 = /(?<![^\s;|])X400:(?:\s*[\w.:]+=[^;|\n]*;?)*/gi;
 
 /** Exports also join proxy addresses with spaces, commas or plus signs, and PowerShell displays them in braces. */
-const oneProxyAddressPerLine = (cell: string): string =>
+const splitProxyAddressesIntoLines = (cell: string): string =>
   /smtp:/i.test(cell)
     ? cell.replace(/^\{(.*)\}$/s, '$1').replace(/(?:, ?|[ +])(?=(?!mailto:)[a-z][a-z\d]{1,15}:)/gi, '\n')
     : cell;
 
 /** Exchange's primary address (`SMTP:jo@example.org`) comes first. X400 and other address types are ignored. */
-export function parseCellAddresses(cell: string): FoundAddresses {
-  const items = oneProxyAddressPerLine(decodeHexCell(cell))
+export function parseCellAddresses(cell: string): ParsedCellAddresses {
+  const items = splitProxyAddressesIntoLines(decodeHexCell(cell))
     .replace(X400, '')
     .split(/[;|\n]/);
   const proxyAddresses = items.filter((item) => /^\s*\w+:/.test(item) && !/^\s*mailto:/i.test(item));

@@ -13,7 +13,7 @@ export const HOLDERS_MAX = 1000;
 /** Per user: an old and a new certificate on each of two devices. Stops an overfilled entry from filling the log. */
 export const CERTIFICATES_MAX = 4;
 
-export interface Holder {
+export interface ClientCertificateHolder {
   /** The primary address, normalised by `entryKey`. */
   readonly address: string;
   /** Hex SHA-256 digests of all the user's current certificates. */
@@ -23,14 +23,17 @@ export interface Holder {
 export type RecordClientCertificates = Timed<{
   type: 'RecordClientCertificates';
   /** No more than HOLDERS_MAX. */
-  holders: readonly Holder[];
+  holders: readonly ClientCertificateHolder[];
 }>;
 
-export type ClientCertificatesRead = Timed<{ type: 'ClientCertificatesRead'; holders: readonly Holder[] }>;
+export type ClientCertificatesRead = Timed<{
+  type: 'ClientCertificatesRead';
+  holders: readonly ClientCertificateHolder[];
+}>;
 
 /** Stateless: each holder replaces everything recorded earlier for that address. */
 export const clientCertificatesDecider: Decider<RecordClientCertificates, ClientCertificatesRead, null> = {
-  zero: null,
+  initialState: null,
   decide: ({ holders, at }) =>
     holders.length === 0 ? accept() : accept({ type: 'ClientCertificatesRead', holders, at }),
   evolve: () => null,

@@ -5,7 +5,7 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 export const CLOUD_PROVIDERS = ['entra', 'google'] as const;
 
-const endpoint = z
+const endpointSchema = z
   .string()
   .trim()
   .max(300)
@@ -13,7 +13,7 @@ const endpoint = z
   .refine((url) => url === '' || URL.canParse(url), FIELD_MESSAGES.httpsHost)
   .default('');
 
-const common = {
+const commonFields = {
   /**
    * For Entra ID, a client secret, or a certificate with its private key (PEM). For Google, the service account's JSON key.
    * It is stored as a sealed token and never returned. If empty, the stored one is kept.
@@ -22,8 +22,8 @@ const common = {
   /** The day (UTC) on which the secret expires, for a timely alert. A certificate supplies its own. */
   expiresOn: z.iso.date().nullable().default(null),
   /** For national clouds. If empty, the provider's global service. */
-  signInUrl: endpoint,
-  apiUrl: endpoint,
+  signInUrl: endpointSchema,
+  apiUrl: endpointSchema,
 };
 
 export const cloudDirectorySchema = z.discriminatedUnion('provider', [
@@ -41,7 +41,7 @@ export const cloudDirectorySchema = z.discriminatedUnion('provider', [
       .regex(/^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/, FIELD_MESSAGES.clientId),
     /** Ask Exchange Online which disabled accounts are shared, room or equipment mailboxes, so that they keep their seats. */
     readsMailboxes: z.boolean().default(true),
-    ...common,
+    ...commonFields,
   }),
   z.strictObject({
     provider: z.literal('google'),
@@ -51,7 +51,7 @@ export const cloudDirectorySchema = z.discriminatedUnion('provider', [
       .trim()
       .max(320)
       .regex(/^[^\s@]+@[^\s@]+$/, FIELD_MESSAGES.administratorAddress),
-    ...common,
+    ...commonFields,
   }),
 ]);
 

@@ -33,6 +33,7 @@ export type DelegationCommand = Timed<({ type: 'AppointDeputy' } & Delegation) |
 
 export type DelegationEvent = Timed<({ type: 'DeputyAppointed' } & Delegation) | { type: 'DeputyDismissed' }>;
 
+/** `no-such-time`: the period is empty, already over or too long. */
 export type DelegationRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
 
 /** May be a past or future delegation. */
@@ -44,7 +45,7 @@ export const delegationDecider: Decider<
   DelegationState,
   DelegationRefusal
 > = {
-  zero: null,
+  initialState: null,
   schemas: { DeputyAppointed: 1, DeputyDismissed: 1 },
 
   decide(command, state) {
@@ -87,15 +88,15 @@ export function resolveDelegates(
   const visited = new Set([addressKey(address)]);
   let withPrivate = true;
   let delegatesOnly = false;
-  for (let absent = address; ; ) {
-    const delegation = getDelegation(absent);
+  for (let absentUser = address; ; ) {
+    const delegation = getDelegation(absentUser);
     if (delegation === null || atMs < delegation.from || atMs >= delegation.until) break;
     if (visited.has(addressKey(delegation.deputy))) break;
-    if (absent === address) delegatesOnly = !delegation.keepsMail;
+    if (absentUser === address) delegatesOnly = !delegation.keepsMail;
     withPrivate &&= delegation.withPrivate;
     visited.add(addressKey(delegation.deputy));
     delegates.push({ address: delegation.deputy, withPrivate });
-    absent = delegation.deputy;
+    absentUser = delegation.deputy;
   }
   return { delegates, delegatesOnly };
 }
@@ -107,15 +108,15 @@ export function formsCycle(
 ): boolean {
   const visited = new Set<string>();
   let { from, until } = delegation;
-  for (let absent = delegation.deputy; !visited.has(addressKey(absent)); ) {
-    if (addressKey(absent) === addressKey(delegation.address)) return true;
-    visited.add(addressKey(absent));
-    const next = getDelegation(absent);
+  for (let absentUser = delegation.deputy; !visited.has(addressKey(absentUser)); ) {
+    if (addressKey(absentUser) === addressKey(delegation.address)) return true;
+    visited.add(addressKey(absentUser));
+    const next = getDelegation(absentUser);
     if (next === null) return false;
     from = Math.max(from, next.from);
     until = Math.min(until, next.until);
     if (until <= from) return false;
-    absent = next.deputy;
+    absentUser = next.deputy;
   }
   return false;
 }

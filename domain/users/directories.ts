@@ -52,8 +52,8 @@ export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 export function isLookupPartner({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
   const domain = domainOf(key);
-  return partners.some((item) =>
-    item.includes('@') ? addressKey(item) === key : item.toLowerCase() === domain,
+  return partners.some((partner) =>
+    partner.includes('@') ? addressKey(partner) === key : partner.toLowerCase() === domain,
   );
 }
 
@@ -71,7 +71,7 @@ const singleLineText = (charactersMax: number) =>
     .trim()
     .max(charactersMax)
     .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.singleLine);
-const listName = (defaultName: string) =>
+const listNameSchema = (defaultName: string) =>
   singleLineText(60)
     .min(1)
     .regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash)
@@ -122,8 +122,8 @@ const directoryFields = z.strictObject({
   /** Attributes to read in addition to the standard ones. */
   columns: z.array(singleLineText(100).min(1)).max(100).default([]),
   /** The lists that rules refer to. The directory takes over imported lists of the same names. */
-  peopleList: listName('people'),
-  groupsList: listName('groups'),
+  peopleList: listNameSchema('people'),
+  groupsList: listNameSchema('groups'),
   everyMinutes: z.number().int().min(5).max(10_080).default(60),
   /** If null, the directory neither grants nor removes seats. */
   seats: z
@@ -181,15 +181,16 @@ export interface HaltReason {
    */
   readonly what: 'people' | 'seats' | 'certificates' | 'group' | 'rule' | 'namesake';
   readonly name: string;
+  /** The number of items before and after the pending synchronisation. */
   readonly before: number;
   readonly after: number;
 }
 
 export const breaksRule = (halts: readonly HaltReason[]): boolean =>
-  halts.some(({ what }) => what === 'rule');
+  halts.some((halt) => halt.what === 'rule');
 
 export const hasOnlyNameClashes = (halts: readonly HaltReason[]): boolean =>
-  halts.length > 0 && halts.every(({ what }) => what === 'namesake');
+  halts.length > 0 && halts.every((halt) => halt.what === 'namesake');
 
 export function describeHalt({ what, name, before, after }: HaltReason): string {
   if (what === 'rule') return `no user would match the rule ${name}`;
@@ -247,9 +248,9 @@ export const directoriesDecider: Decider<
   Directories,
   DirectoriesRefusal
 > = {
-  zero: new Map(),
+  initialState: new Map(),
   schemas: { DirectorySet: 2, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 }, // legacy name
-  schemaOf: (event) => (event.type === 'DirectorySet' && event.settings.cloud ? 2 : 1),
+  minSchemaVersion: (event) => (event.type === 'DirectorySet' && event.settings.cloud ? 2 : 1),
 
   decide(command, directories) {
     const { at } = command;
@@ -301,13 +302,13 @@ function decideSettings(
   const parsed = directorySchema.safeParse(input);
   if (!parsed.success) return refuse('malformed');
   const settings = parsed.data;
-  const others = [...directories]
+  const otherDirectories = [...directories]
     .filter(([key]) => key !== directoryKey(settings.name))
-    .map(([, item]) => item.settings);
+    .map(([, directory]) => directory.settings);
   const lists = [settings.peopleList, settings.groupsList].map(directoryKey);
   if (lists[0] === lists[1]) return refuse('malformed');
   // Two directories that shared a list would remove each other's entries.
-  const otherLists = others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]);
+  const otherLists = otherDirectories.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]);
   if (otherLists.some((list) => lists.includes(directoryKey(list))))
     return refuse('list-of-another-directory');
   const existing = findDirectory(directories, settings.name);
@@ -318,10 +319,10 @@ function decideSettings(
 
 /** A change to what is read, or to who gets a seat, must be previewed again before it takes effect. */
 function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
-  const scopeKey = (item: DirectorySettings): string => {
-    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats, cloud } = item;
+  const scopeKey = (settings: DirectorySettings): string => {
+    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats, cloud } = settings;
     const source = cloud && [cloudSource(cloud), cloud.provider === 'entra' && cloud.readsMailboxes];
-    const otherFields = [seats, item.readsCertificates, item.publishes, source];
+    const otherFields = [seats, settings.readsCertificates, settings.publishes, source];
     return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...otherFields]);
   };
   return scopeKey(before) === scopeKey(after);
@@ -339,7 +340,7 @@ export function isSameCondition(a: DirectoryCondition, b: DirectoryCondition): b
   if (a.kind === 'well' && b.kind === 'well')
     return (a.unwritten === undefined) === (b.unwritten === undefined) && a.doubts === b.doubts;
   if (a.kind !== 'halted' || b.kind !== 'halted') return a.kind === b.kind;
-  const names = (reasons: readonly HaltReason[]): string =>
-    reasons.map(({ what, name }) => `${what} ${name}`).join('\n');
-  return names(a.reasons) === names(b.reasons);
+  const haltKey = (reasons: readonly HaltReason[]): string =>
+    reasons.map((halt) => `${halt.what} ${halt.name}`).join('\n');
+  return haltKey(a.reasons) === haltKey(b.reasons);
 }

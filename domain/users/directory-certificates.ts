@@ -33,10 +33,10 @@ export const directoryCertificatesDecider: Decider<
   DirectoryCertificatesWritten,
   null
 > = {
-  zero: null,
+  initialState: null,
   decide({ server, entries, at }) {
-    const batches = Array.from({ length: Math.ceil(entries.length / ENTRIES_MAX) }, (_, n) =>
-      entries.slice(n * ENTRIES_MAX, (n + 1) * ENTRIES_MAX),
+    const batches = Array.from({ length: Math.ceil(entries.length / ENTRIES_MAX) }, (_, index) =>
+      entries.slice(index * ENTRIES_MAX, (index + 1) * ENTRIES_MAX),
     );
     return accept(
       ...batches.map((batch) => ({

@@ -31,7 +31,7 @@ export function diffList(
 ): ListChange {
   const added: ListEntry[] = [];
   const changed: ListEntry[] = [];
-  const losing: string[] = [];
+  const entriesLosingData: string[] = [];
   const seen = new Set<string>();
   for (const entry of after) {
     const key = entryKey(entry.name);
@@ -40,12 +40,16 @@ export function diffList(
     if (!existing) added.push(entry);
     else if (!isSameEntry(existing, entry)) {
       changed.push(entry);
-      if (losesData(existing, entry)) losing.push(entry.name);
+      if (losesData(existing, entry)) entriesLosingData.push(entry.name);
     }
   }
-  const gone: string[] = [];
-  if (!isPartial) for (const [key, { name }] of before) if (!seen.has(key)) gone.push(name);
-  return { added, changed, gone, losing: [...gone, ...losing] };
+  const removed: string[] = [];
+  if (!isPartial) {
+    for (const [key, { name }] of before) {
+      if (!seen.has(key)) removed.push(name);
+    }
+  }
+  return { added, changed, gone: removed, losing: [...removed, ...entriesLosingData] };
 }
 
 /** `HR` replacing `Sales` is a move, not a loss. A missing column or a truncated file only removes data. */

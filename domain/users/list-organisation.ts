@@ -22,7 +22,7 @@ export const listOrganisationDecider: Decider<
   Timed<{ type: 'ListAssigned' } & Assignment>,
   string | null
 > = {
-  zero: null,
+  initialState: null,
   schemas: { ListAssigned: 1 },
   decide: ({ list, organisation, at }, before) =>
     organisation === before ? accept() : accept({ type: 'ListAssigned', list, organisation, at }),

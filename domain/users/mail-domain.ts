@@ -50,6 +50,7 @@ export type MailDomainEvent = Timed<
   | { type: 'MailDomainRemoved' }
 >;
 
+/** "Ours" means a mail domain that this gateway serves. */
 export type MailDomainRefusal = 'already-ours' | 'not-ours' | 'not-a-domain';
 
 export type MailDomain =
@@ -71,7 +72,7 @@ const CANONICAL_DOMAIN =
   /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/;
 
 export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, MailDomain, MailDomainRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     MailDomainAdded: 1,
     OrganisationChosen: 1,

@@ -34,8 +34,7 @@ export type OrganisationEvent = Timed<
 
 export type Organisation =
   | { readonly status: 'absent' | 'removed' }
-  /** The organisation is active. */
-  | { readonly status: 'here'; readonly name: string; readonly isIsolated: boolean };
+  | { readonly status: 'active'; readonly name: string; readonly isIsolated: boolean };
 
 export const organisationDecider: Decider<
   OrganisationCommand,
@@ -43,20 +42,20 @@ export const organisationDecider: Decider<
   Organisation,
   'organisation-known' | 'no-such-organisation' | 'not-an-organisation-name'
 > = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: { OrganisationAdded: 1, OrganisationIsolated: 1, OrganisationRemoved: 1 },
 
   decide(command, state) {
     if (command.type === 'RemoveOrganisation')
-      return state.status === 'here'
+      return state.status === 'active'
         ? accept({ type: 'OrganisationRemoved', at: command.at })
         : refuse('no-such-organisation');
     if (command.type === 'IsolateOrganisation') {
-      if (state.status !== 'here') return refuse('no-such-organisation');
+      if (state.status !== 'active') return refuse('no-such-organisation');
       return state.isIsolated ? accept() : accept({ type: 'OrganisationIsolated', at: command.at });
     }
     const { name, at } = command;
-    if (state.status === 'here') return refuse('organisation-known');
+    if (state.status === 'active') return refuse('organisation-known');
     // Names are never reused, because rules, traces and the log refer to them.
     if (state.status === 'removed' || RESERVED.includes(name) || !NAME_PATTERN.test(name))
       return refuse('not-an-organisation-name');
@@ -66,9 +65,9 @@ export const organisationDecider: Decider<
   evolve(state, event) {
     switch (event.type) {
       case 'OrganisationAdded':
-        return { status: 'here', name: event.name, isIsolated: event.isIsolated ?? false };
+        return { status: 'active', name: event.name, isIsolated: event.isIsolated ?? false };
       case 'OrganisationIsolated':
-        return state.status === 'here' ? { ...state, isIsolated: true } : state;
+        return state.status === 'active' ? { ...state, isIsolated: true } : state;
       case 'OrganisationRemoved':
         return { status: 'removed' };
     }

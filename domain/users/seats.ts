@@ -16,7 +16,7 @@ export const seatLimitSetting = defineSetting({
   field: 'limit',
   schema: z.number().int().min(1).nullable(),
   initial: null,
-  refusal: (limit) => (limit !== null && limit > LIMIT_MAX ? 'malformed' : null),
+  validate: (limit) => (limit !== null && limit > LIMIT_MAX ? 'malformed' : null),
   admin: { change: { name: 'directory.limitSeats', access: 'people' }, audit: 'row' },
 });
 

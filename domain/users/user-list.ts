@@ -55,6 +55,7 @@ export type UserListEvent = Timed<
   | { type: 'PeopleListRemoved' }
 >;
 
+/** `takes-many`: the import would remove data from too many entries, and was not confirmed. */
 export type UserListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
 
 export interface UserList {
@@ -64,10 +65,10 @@ export interface UserList {
   readonly version: number;
 }
 
-export const removesTooMany = (losing: number, size: number): boolean => losing > size * LOSS_SHARE_MAX;
+export const removesTooMany = (lossCount: number, size: number): boolean => lossCount > size * LOSS_SHARE_MAX;
 
 export const userListDecider: Decider<UserListCommand, UserListEvent, UserList, UserListRefusal> = {
-  zero: { kind: null, size: 0, version: 0 },
+  initialState: { kind: null, size: 0, version: 0 },
   schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
 
   decide(command, before) {

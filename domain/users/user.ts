@@ -58,7 +58,7 @@ export type UserCommand = Timed<
       name: string;
       language: Language;
       /** Triggered by a message, not by an operator. Never re-enrols a removed user. */
-      atFirstNeed?: boolean;
+      isOnDemand?: boolean;
       /** Set when a directory enrols the user. Never re-enrols a user whom an operator removed. */
       link?: DirectoryLink;
     }
@@ -118,7 +118,7 @@ export type User =
 export const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
 
 export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     PersonEnrolled: 2,
     PersonChanged: 1,
@@ -128,7 +128,7 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     PersonRetired: 1,
     PersonRemoved: 1,
   },
-  schemaOf(event) {
+  minSchemaVersion(event) {
     if (event.type === 'PersonEnrolled') return event.link ? 2 : 1;
     return event.type === 'PersonEquippedWithSmime' && event.smime.postQuantum ? 2 : 1;
   },
@@ -137,11 +137,11 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     if (command.type === 'EnrolPerson') {
       const { address, name, language, link, at } = command;
       if (user.status === 'enrolled') return accept();
-      if (user.status === 'removed' && (command.atFirstNeed || (link && !user.retired)))
+      if (user.status === 'removed' && (command.isOnDemand || (link && !user.retired)))
         return refuse('withdrawn');
       // Callers use the strict address parser. This check only keeps unparsed input out of the log.
       if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
-      if (!isDisplayName(name)) return refuse('malformed-name');
+      if (!isValidDisplayName(name)) return refuse('malformed-name');
       return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
     }
     if (user.status !== 'enrolled') {
@@ -156,7 +156,7 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     switch (command.type) {
       case 'ChangePerson': {
         const { name, language, at } = command;
-        if (!isDisplayName(name)) return refuse('malformed-name');
+        if (!isValidDisplayName(name)) return refuse('malformed-name');
         if (name === user.name && language === user.language) return accept();
         return accept({ type: 'PersonChanged', name, language, at });
       }
@@ -166,8 +166,8 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
         return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
       case 'LinkPerson': {
         const { link, at } = command;
-        const isSame = JSON.stringify(link) === JSON.stringify(user.link);
-        return isSame ? accept() : accept({ type: 'PersonLinked', link, at });
+        const isUnchanged = JSON.stringify(link) === JSON.stringify(user.link);
+        return isUnchanged ? accept() : accept({ type: 'PersonLinked', link, at });
       }
       case 'RetirePerson':
         if (user.link?.directory !== command.directory) return refuse('of-another-directory');
@@ -182,8 +182,8 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
       const { address, name, language, link } = event;
       const retired = user.status === 'removed' ? user.retired : undefined;
       // The address may since have been assigned to someone else.
-      const isSame = link !== undefined && retired?.link.id === link.id;
-      const { smime, openPgp } = isSame ? retired : NO_KEYS;
+      const isSameAccount = link !== undefined && retired?.link.id === link.id;
+      const { smime, openPgp } = isSameAccount ? retired : NO_KEYS;
       return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
     }
     if (event.type === 'PersonRemoved') return { status: 'removed' };
@@ -207,7 +207,7 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
 };
 
 /** Rejects control characters and overlong names. An empty name is allowed. */
-function isDisplayName(name: string): boolean {
+function isValidDisplayName(name: string): boolean {
   return !/[\x00-\x1f\x7f-\x9f\u2028\u2029]/.test(name) && [...name].length <= NAME_CHARACTERS_MAX;
 }
 

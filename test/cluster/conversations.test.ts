@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { conversationCatchUpAlerts } from '#node/admin/features/policy/rules/conversation-alerts.ts';
-import { behindFlagPath, searchFiles, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
+import { catchingUpFlagPath, searchFiles, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { childrenOf } from '#test/support/fault/process-tree.ts';
@@ -149,7 +149,7 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   const { conversations } = voter.layout;
   await pair.publish(await pair.template('where-possible'));
   await pair.synchronise();
-  await pair.eventually(() => !existsSync(behindFlagPath(conversations)), 'still behind');
+  await pair.eventually(() => !existsSync(catchingUpFlagPath(conversations)), 'still behind');
   process.kill(childrenOf(standby.process().pid!).find(({ name }) => name === 'protect')!.pid, 'SIGSTOP');
   const original = await pair.send(standby, [PATIENT], { subject: '[secure] Results' });
   await killWithEtcd(standby);

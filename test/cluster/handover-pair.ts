@@ -77,7 +77,7 @@ export async function handoverPair(firstSettings = {}) {
     const holds = (holder: Gateway, name: string) =>
       readdirSync(holder.layout.shadow, { recursive: true }).some((path) => String(path).endsWith(name));
     return cluster.gateways.every((owner, n) =>
-      [owner.layout.spoolReady, owner.layout.spoolKept]
+      [owner.layout.spoolReady, owner.layout.spoolRetained]
         .flatMap(files)
         .every((name) => holds(cluster.gateways[1 - n]!, name)),
     );

@@ -16,7 +16,10 @@ export function freezeClockAt(atMs: number): void {
 export const viewedNowMs = (): number => pastMs ?? Date.now();
 
 /** The URL of a page (by default the current one) at a moment, or in the present if `at` is null. */
-export function urlAt(at: string | null, page: string = location.pathname + location.search): string {
+export function buildPointInTimeUrl(
+  at: string | null,
+  page: string = location.pathname + location.search,
+): string {
   const { pathname, searchParams } = new URL(page, location.origin);
   if (at === null) searchParams.delete('at');
   else searchParams.set('at', at);

@@ -176,6 +176,7 @@ export function findPage(path: string, search: Readonly<Record<string, unknown>>
   const matchesUrl = ({ to, search: view = {} }: Page): boolean =>
     (path === to || path.startsWith(`${to}/`)) &&
     Object.entries(view).every(([name, value]) => search[name] === value);
+  // The longest path wins. Among equal paths, a page with search parameters wins.
   const specificity = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
   return PAGES.filter(matchesUrl).sort((a, b) => specificity(b) - specificity(a))[0];
 }

@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Outlet, useLocation } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { freezeClockAt, urlAt } from '#ui/api/past.ts';
+import { buildPointInTimeUrl, freezeClockAt } from '#ui/api/past.ts';
 import { SessionContext, useSession } from '#ui/auth/use-session.ts';
 import { formatTime } from '#ui/components/format.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
@@ -30,10 +30,10 @@ export default function PastPages({ at }: { at: string }) {
       return moment;
     },
     staleTime: Infinity,
-    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
+    refetchInterval: ({ state }) => (state.data?.state === 'reading' && !state.error ? RETRY_MS : false),
   });
   const backLink = (
-    <Anchor href={urlAt(null, page)} size="sm" fw={600} c="inherit" underline="always">
+    <Anchor href={buildPointInTimeUrl(null, page)} size="sm" fw={600} c="inherit" underline="always">
       {t('past.back')}
     </Anchor>
   );

@@ -2,7 +2,7 @@
 import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { urlAt, VIEWED_AT } from '#ui/api/past.ts';
+import { buildPointInTimeUrl, VIEWED_AT } from '#ui/api/past.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { PointInTimeFields } from '#ui/components/point-in-time.tsx';
@@ -13,7 +13,7 @@ export default function PointInTimeDialog({ onClose }: { onClose(): void }) {
   const [moment, setMoment] = useState(VIEWED_AT ?? '');
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    location.assign(urlAt(moment));
+    location.assign(buildPointInTimeUrl(moment));
   };
   return (
     <Dialog opened title={t('past.open')} onClose={onClose}>

@@ -20,7 +20,10 @@ import { OverviewPage } from '#ui/pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
 import { FirstPage } from './menu.tsx';
 
-const toSearchText = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
+const SEARCH_CHARS_MAX = 320; // The longest email address.
+
+const toSearchText = (value: unknown): string =>
+  typeof value === 'string' ? value.slice(0, SEARCH_CHARS_MAX) : '';
 
 type Search<Name extends string> = { [Key in Name]?: string | undefined };
 

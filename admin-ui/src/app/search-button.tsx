@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 const loadDialog = () => import('./search-dialog.tsx');
 const SearchDialog = lazy(loadDialog);
 
-/** Anything typed before the dialog has loaded would be lost. Opening it reports a failure. */
+/** Loads the dialog early, so that no keystroke is lost. A load failure is reported when it is opened. */
 const preload = (): void => void loadDialog().catch(() => undefined);
 
 const IS_APPLE = /Mac|iPad/.test(navigator.userAgent);

@@ -28,10 +28,10 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
     results.map((result) => ({ result, key: optionKey(name, result) })),
   );
   const indexOf = (key: string): number => options.findIndex((option) => option.key === key);
-  const selected = Math.max(0, indexOf(selectedKey));
+  const selectedIndex = Math.max(0, indexOf(selectedKey));
   useEffect(() => {
-    document.getElementById(`${id}-${selected}`)?.scrollIntoView({ block: 'nearest' });
-  }, [id, selected]);
+    document.getElementById(`${id}-${selectedIndex}`)?.scrollIntoView({ block: 'nearest' });
+  }, [id, selectedIndex]);
 
   const open = ({ link }: SearchResult): void => {
     onClose();
@@ -39,11 +39,15 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1, Enter: 0 }[event.key];
-    const option = step === undefined ? undefined : options.at((selected + step) % options.length);
+    const option = step === undefined ? undefined : options.at((selectedIndex + step) % options.length);
     if (!option || event.nativeEvent.isComposing) return;
     event.preventDefault();
     if (step === 0) open(option.result);
     else setSelectedKey(option.key);
+  };
+  const getStatusText = (): string => {
+    if (search === '') return t('globalSearch.hint');
+    return isLoading ? t('globalSearch.searching') : t('globalSearch.count', { count: options.length });
   };
   const renderOption = (group: string, result: SearchResult) => {
     const index = indexOf(optionKey(group, result));
@@ -53,7 +57,7 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
         key={index}
         id={`${id}-${index}`}
         role="option"
-        aria-selected={index === selected}
+        aria-selected={index === selectedIndex}
         onClick={() => open(result)}
       >
         <span>{result.label}</span> <small>{result.detail}</small>
@@ -71,7 +75,7 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
           aria-autocomplete="list"
           aria-expanded={options.length > 0}
           aria-controls={id}
-          aria-activedescendant={options.length > 0 ? `${id}-${selected}` : undefined}
+          aria-activedescendant={options.length > 0 ? `${id}-${selectedIndex}` : undefined}
           autoComplete="off"
           spellCheck={false}
           maxLength={SEARCH_CHARS_MAX}
@@ -109,13 +113,7 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
             </div>
           ))}
         </div>
-        <Caption role="status">
-          {search === ''
-            ? t('globalSearch.hint')
-            : isLoading
-              ? t('globalSearch.searching')
-              : t('globalSearch.count', { count: options.length })}
-        </Caption>
+        <Caption role="status">{getStatusText()}</Caption>
       </div>
     </Dialog>
   );

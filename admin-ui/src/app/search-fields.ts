@@ -9,7 +9,7 @@ interface SearchableForm {
   readonly labels: readonly string[];
 }
 
-export const FORMS: readonly SearchableForm[] = [
+export const SEARCHABLE_FORMS: readonly SearchableForm[] = [
   {
     page: 'policy',
     tab: 'settings',

@@ -12,7 +12,7 @@ import { formatDateTime } from '#ui/components/format.tsx';
 import { SWITCHES } from '#ui/pages/system/settings/declared-settings.ts';
 import { searchableSettings } from '#ui/pages/system/settings/setting-texts.ts';
 import { MENU, PAGES } from './navigation.ts';
-import { FORMS, fieldLabels } from './search-fields.ts';
+import { fieldLabels, SEARCHABLE_FORMS } from './search-fields.ts';
 import { linkTo, useIsPageAvailable } from './use-navigation.ts';
 
 const DEBOUNCE_MS = 200;
@@ -20,7 +20,7 @@ const GROUP_ROWS = 5;
 const LOOKUP_CHARS_MIN = 2;
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$/;
 const DOMAIN = /^@?((?:[\p{L}\d-]+\.)+\p{L}{2,})$/u;
-const ID = /^(?=.*[\d<])\S{8,}$/;
+const MESSAGE_ID = /^(?=.*[\d<])\S{8,}$/;
 
 export interface SearchResult {
   readonly label: string;
@@ -106,7 +106,7 @@ const LOOKUPS: readonly Lookup[] = [
     requires: 'mails.list',
     source: trpc.mails.list,
     // Any other text would start a search of all gateways on each keystroke. The link to message tracking covers it.
-    applies: (search) => ID.test(search),
+    applies: (search) => MESSAGE_ID.test(search),
     async find(search) {
       const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS, rejected: 'include' });
       return rows.map(({ spoolId, sender, recipients, atMs }) => ({
@@ -135,11 +135,11 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
       link: linkTo(formPage ? { to: formPage } : { to: '/system/settings', search: { open: name } }),
     }),
   );
-  const switches: typeof FORMS = SWITCHES.map(({ name, page }) => ({
+  const switches: typeof SEARCHABLE_FORMS = SWITCHES.map(({ name, page }) => ({
     page,
     labels: [`switches.${name}.label`],
   }));
-  const fields = [...FORMS, ...switches].flatMap((form) => {
+  const fields = [...SEARCHABLE_FORMS, ...switches].flatMap((form) => {
     const page = availablePages.find(({ name }) => name === form.page);
     if (!page) return [];
     const detail = t(`nav.page.${page.name}`);
@@ -148,11 +148,9 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
   });
   // Every address and domain has a page, even one that the gateway has only sent mail to.
   const domain = settings.some(({ detail }) => detail === search) ? undefined : DOMAIN.exec(search)?.[1];
-  const directLinks = ADDRESS.test(search)
-    ? [{ label: search, link: addressLink(search.toLowerCase()) }]
-    : domain
-      ? [{ label: domain, link: domainLink(domain.toLowerCase()) }]
-      : [];
+  const directLinks: SearchResult[] = [];
+  if (ADDRESS.test(search)) directLinks.push({ label: search, link: addressLink(search.toLowerCase()) });
+  else if (domain) directLinks.push({ label: domain, link: domainLink(domain.toLowerCase()) });
   const lists = [
     { name: 'messages', requires: 'mails.list', to: '/mails' },
     { name: 'certificates', requires: 'certificates.list', to: '/certificates' },

@@ -112,7 +112,9 @@ function useMobileMenu() {
     if (opened) burger.current?.focus();
     setRequested(false);
   };
-  useWindowEvent('keydown', ({ key }) => key === 'Escape' && close());
+  useWindowEvent('keydown', ({ key }) => {
+    if (key === 'Escape') close();
+  });
   return { opened, isHidden: isMobile && !opened, burger, open: () => setRequested(true), close };
 }
 

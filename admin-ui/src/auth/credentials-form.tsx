@@ -141,8 +141,8 @@ function Rejection({ result, isPasskey, isSignIn }: RejectionProps) {
       );
     case 'wrong':
     case 'wrong-second-step': {
-      const messageKey =
-        result.kind !== 'wrong' ? 'secondStep.wrong' : isSignIn ? 'signIn.wrong' : 'confirm.wrong';
+      const wrongPasswordKey = isSignIn ? 'signIn.wrong' : 'confirm.wrong';
+      const messageKey = result.kind === 'wrong' ? wrongPasswordKey : 'secondStep.wrong';
       return <Notice tone="bad">{t(isPasskey ? 'secondStep.wrongPasskey' : messageKey)}</Notice>;
     }
     case 'password-expired':

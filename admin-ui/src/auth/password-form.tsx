@@ -22,6 +22,7 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
   });
   const isTooShort = next !== '' && next.length < PASSWORD_CHARS_MIN;
   const isUnchanged = next !== '' && next === current;
+  const unchangedError = isUnchanged ? t('newPassword.same') : null;
   const isMismatch = repeated !== '' && repeated !== next;
   const submit = form.onSubmit(() => {
     if (next.length >= PASSWORD_CHARS_MIN && !isUnchanged && next === repeated) changePassword.mutate();
@@ -40,7 +41,7 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
           description={t('newPassword.rule', { count: PASSWORD_CHARS_MIN })}
           autoComplete="new-password"
           {...form.field('next')}
-          error={isTooShort ? t('newPassword.tooShort') : isUnchanged ? t('newPassword.same') : null}
+          error={isTooShort ? t('newPassword.tooShort') : unchangedError}
           required
         />
         <PasswordInput

@@ -31,7 +31,7 @@ export default function ProviderReturnPage({ query }: { query: string }) {
               : t(`provider.${result.kind}`)}
           </Notice>
         )}
-        {result?.kind === 'not-bound' && <RevealedSecret password={result.subject} />}
+        {result?.kind === 'not-bound' && <RevealedSecret secret={result.subject} />}
         {!isRedirecting && result?.kind !== 'confirmed' && <Anchor href="/">{t('provider.back')}</Anchor>}
       </Stack>
     </Center>

@@ -11,6 +11,7 @@ import { Hint, StatusBadge } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 
 export type SessionRow = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & {
+  /** Whether this is the caller's own, current session. */
   readonly isThis?: boolean;
 };
 

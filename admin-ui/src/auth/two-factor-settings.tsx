@@ -203,7 +203,7 @@ function AppDialog({ enrolment, ...props }: AddFactorCallbacks & { enrolment: Ap
     >
       <BodyText>{t('factors.scan')}</BodyText>
       <img src={enrolment.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
-      <RevealedSecret password={enrolment.secret} />
+      <RevealedSecret secret={enrolment.secret} />
     </AddDialog>
   );
 }

@@ -9,9 +9,9 @@ const OVERLAY_SELECTOR = '[role=dialog], [role=menu], .mantine-Notification-root
 
 interface FocusRecord {
   readonly element: HTMLElement;
-  readonly layer: Element | null;
+  readonly overlay: Element | null;
   /** Innermost first. Recorded because a removed element no longer knows its position. */
-  readonly ancestors: readonly { readonly parent: Element; readonly before: Element | null }[];
+  readonly ancestors: readonly { readonly parent: Element; readonly previousSibling: Element | null }[];
 }
 
 /** The last focused element in the page and in each overlay. */
@@ -26,7 +26,9 @@ const isFocusable = (element: Element | null | undefined): element is HTMLElemen
 function moveFocus(element: HTMLElement): void {
   if (element.tabIndex < 0 && !element.hasAttribute('tabindex')) {
     element.tabIndex = -1;
-    element.addEventListener('blur', () => document.hasFocus() && element.removeAttribute('tabindex'));
+    element.addEventListener('blur', () => {
+      if (document.hasFocus()) element.removeAttribute('tabindex');
+    });
   }
   element.focus({ preventScroll: true });
 }
@@ -40,21 +42,21 @@ function rememberFocus({ target: element }: FocusEvent): void {
   if (!(element instanceof HTMLElement)) return;
   const ancestors = [];
   for (let node: Element = element; node.parentElement; node = node.parentElement)
-    ancestors.push({ parent: node.parentElement, before: node.previousElementSibling });
-  const layer = element.closest(OVERLAY_SELECTOR);
+    ancestors.push({ parent: node.parentElement, previousSibling: node.previousElementSibling });
+  const overlay = element.closest(OVERLAY_SELECTOR);
   records = [
-    ...records.filter((record) => layer !== null && record.layer !== layer),
-    { element, layer, ancestors },
+    ...records.filter((record) => overlay !== null && record.overlay !== overlay),
+    { element, overlay, ancestors },
   ];
   isFocusLost = false;
-  if (layer?.role === 'dialog') scrollIntoView(element); // A long dialog may open with the focus on a field near its end.
+  if (overlay?.role === 'dialog') scrollIntoView(element); // A long dialog may open with the focus on a field near its end.
 }
 
 function findFocusTarget({ element, ancestors }: FocusRecord): HTMLElement | undefined {
   const sameLabel = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
   if (isFocusable(element)) return element;
-  const { parent, before } = ancestors.find((ancestor) => isFocusable(ancestor.parent)) ?? {};
-  const successor = before ? before.nextElementSibling : parent?.firstElementChild;
+  const { parent, previousSibling } = ancestors.find((ancestor) => isFocusable(ancestor.parent)) ?? {};
+  const successor = previousSibling ? previousSibling.nextElementSibling : parent?.firstElementChild;
   // Never another control, which a repeated key press would activate.
   const area = [successor, parent]
     .filter(isFocusable)
@@ -69,7 +71,7 @@ function restoreFocus(): void {
   // The user moved the focus away deliberately, by clicking elsewhere or going to the address bar.
   if (!isFocusLost && isFocusable(last?.element)) return;
   isFocusLost = true;
-  const record = records.findLast(({ layer }) => layer === null || isFocusable(layer));
+  const record = records.findLast(({ overlay }) => overlay === null || isFocusable(overlay));
   if (!record || (record.element.isConnected && record.element.matches('[data-loading]'))) return;
   const target = findFocusTarget(record);
   if (!target) return;

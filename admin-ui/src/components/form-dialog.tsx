@@ -112,7 +112,7 @@ export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSub
 }
 
 /** Every procedure that requires a reason has the same bounds for it. */
-const REASON = INPUTS.tokens.revoke.reason;
+const REASON_LIMITS = INPUTS.tokens.revoke.reason;
 
 export const toSingleLine = (text: string): string => text.replace(/[\r\n]+/g, ' ');
 
@@ -144,7 +144,7 @@ export function ReasonDialog({
     <FormDialog
       {...props}
       form={{ ...props.form, reset }}
-      blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON.minLength)}
+      blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON_LIMITS.minLength)}
       onSubmit={() => onConfirm(reason)}
     >
       {children}
@@ -154,7 +154,7 @@ export function ReasonDialog({
         {...form.parsed('reason', toSingleLine)}
         onKeyDown={submitOnEnter}
         required={needsReason}
-        maxLength={REASON.maxLength}
+        maxLength={REASON_LIMITS.maxLength}
         autosize
         minRows={2}
         data-autofocus

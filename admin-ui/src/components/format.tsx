@@ -43,7 +43,7 @@ export function formatBytes(bytes: number): string {
   }).format(bytes / 1024 ** exponent);
 }
 
-const DURATIONS: readonly [string, number][] = [
+const MICROSECONDS_PER_UNIT: readonly [string, number][] = [
   ['day', 86_400_000_000],
   ['hour', 3_600_000_000],
   ['minute', 60_000_000],
@@ -53,7 +53,7 @@ const DURATIONS: readonly [string, number][] = [
 
 export function formatDuration(microseconds: number): string {
   const [unit, size] =
-    DURATIONS.find(([, unitUs]) => microseconds >= unitUs) ?? (['millisecond', 1_000] as const);
+    MICROSECONDS_PER_UNIT.find(([, unitUs]) => microseconds >= unitUs) ?? (['millisecond', 1_000] as const);
   const value = microseconds / size;
   return new Intl.NumberFormat(locale(), {
     style: 'unit',

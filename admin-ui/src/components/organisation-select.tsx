@@ -11,12 +11,12 @@ import { SelectField } from './select-field.tsx';
 interface OrganisationSelectProps extends FieldProps<string> {
   readonly label: string;
   /** The label of the empty choice, which stands for all organisations or for their shared settings. */
-  readonly none: string;
+  readonly emptyLabel: string;
   /** Show it even if there is only one organisation. */
   readonly alwaysVisible?: boolean;
 }
 
-export function OrganisationSelect({ none, alwaysVisible, ...field }: OrganisationSelectProps) {
+export function OrganisationSelect({ emptyLabel, alwaysVisible, ...field }: OrganisationSelectProps) {
   const { t } = useTranslation();
   const { data = [] } = useQuery(trpc.organisations.list.queryOptions());
   if (data.length < 2 && !alwaysVisible) return null;
@@ -25,12 +25,13 @@ export function OrganisationSelect({ none, alwaysVisible, ...field }: Organisati
       {...field}
       maw={alwaysVisible ? undefined : 360}
       data={[
-        { value: '', label: none },
+        { value: '', label: emptyLabel },
         ...data.map(({ name }) => ({ value: name, label: organisationName(name, t) })),
       ]}
     />
   );
 }
 
+/** The default organisation has the reserved name `first`. */
 export const organisationName = (name: string, t: TFunction): string =>
   name === 'first' ? t('organisation.first') : name;

@@ -13,6 +13,9 @@ import './plot.css';
 import { DAY_MS } from './time-units.ts';
 
 const HEIGHT = 132;
+// As fractions of one step's width.
+const BAR_MARGIN = 0.12;
+const BAR_WIDTH = 0.76;
 
 export interface Series {
   readonly name: string;
@@ -103,7 +106,9 @@ function Chart({ ticks, title, steps, series, aggregation }: ChartProps) {
         onKeyDown={onKeyDown}
         onFocus={() => setSelected(activeStep ?? last)}
         onBlur={() => setSelected(null)}
-        onPointerLeave={(event) => event.pointerType === 'mouse' && setSelected(null)}
+        onPointerLeave={(event) => {
+          if (event.pointerType === 'mouse') setSelected(null);
+        }}
       >
         <div className="sg-plot-scale" aria-hidden>
           {ticks.map((tick) => (
@@ -159,8 +164,8 @@ function Columns({ steps, series, ticks, activeStep, onHover }: ColumnsProps) {
               values[index] ? (
                 <rect
                   key={name}
-                  x={toPercent(step + 0.12)}
-                  width={toPercent(0.76)}
+                  x={toPercent(step + BAR_MARGIN)}
+                  width={toPercent(BAR_WIDTH)}
                   y={HEIGHT - toHeight(sum(values.slice(0, index + 1)))}
                   // A gap separates the segments, and the smallest value stays visible.
                   height={Math.max(1, toHeight(values[index]) - 1)}

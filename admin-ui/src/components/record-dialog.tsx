@@ -25,7 +25,7 @@ export interface RecordDialogProps {
   readonly fields: readonly Field[];
   readonly record: ConfigRecord;
   /** Problems that depend on several fields or on other records, by field id. */
-  problems?(edited: ConfigRecord, texts: FieldTexts): Record<string, string | false | undefined>;
+  validate?(edited: ConfigRecord, texts: FieldTexts): Record<string, string | false | undefined>;
   /** The prefix of this record's field paths in the gateway's error messages. */
   errorPathPrefix?(edited: ConfigRecord): string;
   children?(edited: ConfigRecord): ReactNode;
@@ -52,9 +52,8 @@ export function RecordDialog(props: RecordDialogProps) {
   async function save(reason: string): Promise<void> {
     await props.onSave(edited, reason, texts).catch((error: Error) => {
       const report = error instanceof TextError ? String(error.cause) : error.message;
-      throw check(parseServerProblems(fields, props.errorPathPrefix?.(edited), report))
-        ? error
-        : new TextError('record.notSaved');
+      const hasFieldErrors = !check(parseServerProblems(fields, props.errorPathPrefix?.(edited), report));
+      throw hasFieldErrors ? new TextError('record.notSaved') : error;
     });
   }
 
@@ -75,7 +74,7 @@ export function RecordDialog(props: RecordDialogProps) {
       explanation={props.explanation}
       action={t('record.save')}
       validate={() =>
-        check(validateFields(fields, record, texts, t)) && check(props.problems?.(edited, texts) ?? {})
+        check(validateFields(fields, record, texts, t)) && check(props.validate?.(edited, texts) ?? {})
       }
       onConfirm={save}
       onClose={props.onClose}

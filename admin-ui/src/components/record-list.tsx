@@ -45,14 +45,14 @@ export interface RecordList<Row> {
   findPosition?(row: Row, others: readonly Row[]): number;
   /** Whether the operator chooses the position. */
   readonly isOrdered?: boolean;
-  problems?(
+  validate?(
     row: Row,
     others: readonly Row[],
     texts: FieldTexts,
     previous?: Row,
   ): Record<string, string | false | undefined>;
   /** Shown in the dialogs. There is no row when one is deleted. */
-  notes?(row?: Row): ReactNode;
+  renderNotes?(row?: Row): ReactNode;
   save(change: RowChange<Row>): Promise<unknown>;
 }
 
@@ -98,7 +98,7 @@ export function RowDialog<Row extends ConfigRecord>({
         onConfirm={(reason) => save({ rows: others, reason })}
         onClose={onClose}
       >
-        {list.notes?.()}
+        {list.renderNotes?.()}
         {warning?.render(isConfirmed, setIsConfirmed)}
       </ReasonDialog>
     );
@@ -118,7 +118,7 @@ export function RowDialog<Row extends ConfigRecord>({
       title={t(previous ? `${texts}.edit` : `${texts}.add`)}
       fields={list.fields}
       record={previous ?? list.blank}
-      problems={(row, fieldTexts) => list.problems?.(row as Row, others, fieldTexts, previous) ?? {}}
+      validate={(row, fieldTexts) => list.validate?.(row as Row, others, fieldTexts, previous) ?? {}}
       errorPathPrefix={(row) => String(insertIndex(row))}
       onSave={(record, reason, fieldTexts) => {
         const row = record as Row;
@@ -144,7 +144,7 @@ export function RowDialog<Row extends ConfigRecord>({
               }}
             />
           )}
-          {list.notes?.(row as Row)}
+          {list.renderNotes?.(row as Row)}
           {warning?.render(isConfirmed, setIsConfirmed)}
         </>
       )}

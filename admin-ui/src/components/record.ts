@@ -52,7 +52,7 @@ const SYNTAXES = {
 
 export const fieldId = ({ path }: Pick<Field, 'path'>): string => path.replaceAll('.', '_');
 
-export const valueAt = (record: ConfigRecord, path: string): unknown =>
+export const getValueAtPath = (record: ConfigRecord, path: string): unknown =>
   path.split('.').reduce<unknown>((part, key) => (part as ConfigRecord | null | undefined)?.[key], record);
 
 /** Undefined removes the key, and then a parent that has become empty. */
@@ -69,7 +69,7 @@ const unitFactor = ({ unit }: Field): number => (unit ? UNITS[unit] : 1);
 
 function toFieldText(field: Field, record: ConfigRecord): string {
   const showsFallback = field.kind === 'choice' || field.emptyAs !== undefined;
-  const value = valueAt(record, field.path) ?? (showsFallback ? field.fallback : undefined);
+  const value = getValueAtPath(record, field.path) ?? (showsFallback ? field.fallback : undefined);
   if (value === undefined || value === false || value === field.emptyAs) return '';
   const formatItem = (part: unknown): string =>
     String(typeof part === 'number' ? Number((part / unitFactor(field)).toFixed(3)) : part);

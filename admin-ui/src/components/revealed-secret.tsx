@@ -4,22 +4,22 @@ import type { ReactNode } from 'react';
 import { CopyTextButton } from './buttons.tsx';
 
 /** Digits are spaced in groups for reading aloud. The gaps are not characters, so that a copy opens the PDF. */
-function groupDigits(password: string): ReactNode {
-  if (!/^(?:\d{5})+$/.test(password)) return password;
-  return [...password.matchAll(/\d{5}/g)].map(({ 0: digits, index }) => (
+function groupDigits(secret: string): ReactNode {
+  if (!/^(?:\d{5})+$/.test(secret)) return secret;
+  return [...secret.matchAll(/\d{5}/g)].map(({ 0: digits, index }) => (
     <Box key={index} component="span" ml={index === 0 ? 0 : 'xs'}>
       {digits}
     </Box>
   ));
 }
 
-export function RevealedSecret({ password }: { password: string }) {
+export function RevealedSecret({ secret }: { secret: string }) {
   return (
     <Group>
       <Code fz="lg" p="sm" className="sg-long">
-        {groupDigits(password)}
+        {groupDigits(secret)}
       </Code>
-      <CopyTextButton text={password} />
+      <CopyTextButton text={secret} />
     </Group>
   );
 }

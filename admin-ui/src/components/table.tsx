@@ -41,11 +41,11 @@ interface Sorting {
 export function Table<Row>(props: TableProps<Row> & Sorting) {
   const { name, rows, rowKey, onOpen, rowActions, bulkActions, isSelectable = () => true } = props;
   const { t } = useTranslation();
-  const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
+  const [selectedKeys, setSelectedKeys] = useState<ReadonlySet<string>>(new Set());
   const columns = props.columns.filter(({ hidden }) => !hidden);
   const selectable = bulkActions ? rows.filter(isSelectable) : [];
-  const selected = selectable.filter((row) => keys.has(rowKey(row)));
-  const select = (selection: readonly Row[]): void => setKeys(new Set(selection.map(rowKey)));
+  const selected = selectable.filter((row) => selectedKeys.has(rowKey(row)));
+  const select = (selection: readonly Row[]): void => setSelectedKeys(new Set(selection.map(rowKey)));
   const getRowLabel = (row: Row): string =>
     props.rowLabel?.(row) ?? (columns[0] ? cellText(columns[0], row) : '');
   return (
@@ -84,7 +84,9 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
               key={rowKey(row)}
               data-opens={onOpen && true}
               data-marked={rowKey(row) === props.openKey || selected.includes(row) || undefined}
-              onClick={(event) => isPlainClick(event) && onOpen?.(row)}
+              onClick={(event) => {
+                if (isPlainClick(event)) onOpen?.(row);
+              }}
             >
               {bulkActions && (
                 <td className="sg-select">
@@ -151,12 +153,21 @@ function isPlainClick({ currentTarget, target }: MouseEvent): boolean {
   return !target.closest('a, button, input, label, select') && getSelection()?.isCollapsed !== false;
 }
 
+/** A column's current sort direction, and the order that a click on its heading selects. */
+function getSortState(
+  order: string,
+  key: string,
+): { direction: 'ascending' | 'descending' | undefined; next: string } {
+  if (order === key) return { direction: 'ascending', next: `-${key}` };
+  if (order === `-${key}`) return { direction: 'descending', next: '' };
+  return { direction: undefined, next: key };
+}
+
 /** Successive clicks sort ascending, descending, and in the default order. */
 function Heading<Row>({ column, order = '', onOrderChange }: { column: Column<Row> } & Sorting) {
   const { label, order: key, fit } = column;
   if (key === undefined || !onOrderChange) return <th data-fit={fit}>{label}</th>;
-  const direction = order === key ? 'ascending' : order === `-${key}` ? 'descending' : undefined;
-  const next = direction === 'ascending' ? `-${key}` : direction === 'descending' ? '' : key;
+  const { direction, next } = getSortState(order, key);
   const Arrow = direction === 'descending' ? IconArrowDown : IconArrowUp;
   return (
     <th aria-sort={direction} data-fit={fit}>

@@ -60,7 +60,7 @@ function onMissingText(key: string, fallback?: string): string {
   const part = key.startsWith('refused.') ? 'errors' : 'rest'; // A report may quote a refusal.
   if (loaded.has(i18next.language + part) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
     return fallback ?? key;
-  loadPart(part).catch(() => undefined); // The next page reports it.
+  loadPart(part).catch(() => undefined); // The next page load reports a failure.
   return fallback ?? '';
 }
 

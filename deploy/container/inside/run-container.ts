@@ -17,7 +17,7 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
-import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
+import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/open-relay-guard.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -66,9 +66,12 @@ function removeEtcdPidFiles({ etcd }: Layout): void {
 
 /** Retries, because the command fails while processes of a gateway that was stopped during start-up are still exiting. */
 async function stopEtcd(): Promise<boolean> {
-  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await sleep(POLL_MS))
-    if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
-      return true;
+  const deadlineMs = performance.now() + STOP_WAIT_MS;
+  while (performance.now() < deadlineMs) {
+    const { status } = spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] });
+    if (status === 0) return true;
+    await sleep(POLL_MS);
+  }
   return false;
 }
 
@@ -89,7 +92,7 @@ export async function runContainer(): Promise<number> {
   }
   if (stopping.signal.aborted) return 0;
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
-    process.env[NEVER_INSIDE_VARIABLE] = mappedAddresses().join(' ');
+    process.env[NEVER_INSIDE_VARIABLE] = listPortMappingAddresses().join(' ');
   process.env.SEALGATE_DEMO_WEBMAIL_ADDRESS = '0.0.0.0'; // A port mapping cannot reach the loopback address.
   const layout = containerLayout();
   const args = findWitness(layout) ? ['witness', 'start'] : ['start'];
@@ -98,7 +101,8 @@ export async function runContainer(): Promise<number> {
   const [code] = (await once(child, 'exit')) as [number | null];
   const isEtcdStopped = readClusterFile(layout) === null || (await stopEtcd());
   // A witness does not exit by itself; the signal terminates it.
-  return isEtcdStopped ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
+  const fallbackCode = stopping.signal.aborted ? 0 : 1;
+  return isEtcdStopped ? (code ?? fallbackCode) : 1;
 }
 
 /** The router addresses in one hexadecimal column of a routing table (proc_net(5)). */
@@ -110,7 +114,8 @@ function readRouters(table: string, column: number): Buffer[] {
     .map((cell) => Buffer.from(cell, 'hex'));
 }
 
-function mappedAddresses(): string[] {
+/** The addresses from which connections through a port mapping may appear to come. */
+function listPortMappingAddresses(): string[] {
   const interfaceAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return [
     ...new Set([

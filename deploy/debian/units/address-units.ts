@@ -1,7 +1,7 @@
 /** The helper that runs keepalived (ADR 0024). It starts only if virtual IP addresses are set. */
 import { HELPER_FOLDER } from '#node/host/address/keepalived-process.ts';
 import { PACKAGE_DATA, serviceUnitName, UNIT_SOCKETS, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import { sandbox } from './sandbox.ts';
+import { renderSandbox } from './sandbox.ts';
 
 export const ADDRESS_SOCKET = `${UNIT_SOCKETS}/address.sock`;
 export const ADDRESS_USER = serviceUnitName('address');
@@ -31,7 +31,7 @@ RuntimeDirectory=sealgate-address
 # The next run removes any addresses that this one has left behind.
 RuntimeDirectoryPreserve=yes
 InaccessiblePaths=-${PACKAGE_DATA} -/etc/sealgate
-${sandbox({
+${renderSandbox({
   network: true,
   overrides: {
     ReadWritePaths: HELPER_FOLDER,

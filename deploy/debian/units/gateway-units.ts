@@ -1,7 +1,7 @@
 /** `sealgate.service`, which the administrator starts and stops, and the two units that start and stop with it. */
 import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { SOCKET_UNITS, SUPERVISED_UNITS } from './process-units.ts';
-import { sandbox } from './sandbox.ts';
+import { renderSandbox } from './sandbox.ts';
 
 const WITNESS_MARKER = `${PACKAGE_DATA}/cluster/witness.key`;
 const SOCKETS = [...SOCKET_UNITS, 'sealgate-address.socket'].join(' ');
@@ -38,7 +38,7 @@ WorkingDirectory=${PACKAGE_DATA}
 RuntimeDirectory=sealgate
 RuntimeDirectoryMode=0750
 # It must be able to see and kill a hung process. Network access is for remote syslog.
-${sandbox({
+${renderSandbox({
   network: true,
   writablePath: '-/etc/sealgate',
   overrides: { AmbientCapabilities: 'CAP_KILL', CapabilityBoundingSet: 'CAP_KILL', ProtectProc: 'default' },
@@ -60,7 +60,7 @@ RemainAfterExit=yes
 ExecStartPre=+/usr/bin/mkdir -p -m 0700 ${PACKAGE_DATA}
 ExecStart=/usr/bin/sealgate rights
 SyslogIdentifier=sealgate-rights
-${sandbox({
+${renderSandbox({
   symlinks: true,
   overrides: {
     ReadWritePaths: `-${PACKAGE_DATA} /etc/sealgate`,
@@ -89,7 +89,7 @@ SyslogIdentifier=sealgate-witness
 Restart=always
 RestartSec=2
 WorkingDirectory=${PACKAGE_DATA}
-${sandbox({})}`;
+${renderSandbox({})}`;
 
 export const GATEWAY_UNITS: Readonly<Record<string, string>> = {
   'sealgate.service': GATEWAY_UNIT,

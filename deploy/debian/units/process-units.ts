@@ -2,7 +2,7 @@
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { PACKAGE_DATA, serviceUnitName, UNIT_SOCKETS, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { ADDRESS_SOCKET } from './address-units.ts';
-import { type SandboxOptions, sandbox } from './sandbox.ts';
+import { renderSandbox, type SandboxOptions } from './sandbox.ts';
 
 /** A script that runs the command line stored in a `.words` file. */
 export const RUN_ARGV_SCRIPT = '/usr/lib/sealgate/run-words';
@@ -120,7 +120,7 @@ WorkingDirectory=${PACKAGE_DATA}
 ${commands}
 KillMode=mixed
 TimeoutStopSec=30
-${sandbox(sandboxOptions)}`;
+${renderSandbox(sandboxOptions)}`;
 
 const renderSocketUnit = ({ name, caller }: ActivatedService): string => `[Unit]
 Description=Sealgate: starts ${serviceUnitName(name)}.service

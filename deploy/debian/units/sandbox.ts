@@ -15,7 +15,7 @@ export interface SandboxOptions {
   readonly overrides?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export function sandbox({
+export function renderSandbox({
   network,
   lowPorts,
   writablePath,

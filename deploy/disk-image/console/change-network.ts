@@ -11,9 +11,9 @@ import { type Dialog, promptForNetwork } from './network-questions.ts';
 async function apply(change: NetworkChange): Promise<void> {
   // Revert any unconfirmed change from the admin UI now. If it were reverted later, this change would be lost too.
   await runProgram('/', 'systemctl', 'try-restart', 'sealgate-network');
-  const { forward } = await planChange('/', change);
-  const files = { [RESOLVED_FILE]: null, ...forward.files };
-  await applyPlan('/', { ...forward, files, services: ['systemd-networkd', 'systemd-resolved'] });
+  const { plan } = await planChange('/', change);
+  const files = { [RESOLVED_FILE]: null, ...plan.files };
+  await applyPlan('/', { ...plan, files, services: ['systemd-networkd', 'systemd-resolved'] });
   await waitUntilApplied('/', change);
 }
 

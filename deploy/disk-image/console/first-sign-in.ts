@@ -18,7 +18,7 @@ const REASON = 'first boot of the disk image';
 const CERTIFICATE_DAYS = '820'; // Apple systems accept at most 825.
 const DAY_MS = 86_400_000;
 
-/** `event` is the hash of the event that set the password. */
+/** `event` is the hash of the event that set the password. `over`: the initial password is no longer valid. */
 type State =
   { stage: 'certificate' | 'password' | 'over' } | { stage: 'shown'; password: string; event: string };
 
@@ -96,8 +96,8 @@ export async function ensureFirstPassword(): Promise<string | null> {
     return ensureFirstPassword();
   }
   // An event with our own reason means that the machine went down before the password was stored.
-  const isUntouched = event.kind === 'OperatorAdded' || event.reason.startsWith(REASON);
-  if (state.stage === 'shown' || !isUntouched) {
+  const isInitialPassword = event.kind === 'OperatorAdded' || event.reason.startsWith(REASON);
+  if (state.stage === 'shown' || !isInitialPassword) {
     writeState({ stage: 'over' });
     return null;
   }

@@ -43,9 +43,9 @@ function isNetworkOrBroadcast(host: string, bits: number): boolean {
   return bits < 31 && (offset === 0 || offset === size - 1);
 }
 
-function addressProblem(name: string, range: string): string | null {
-  const [host = '', bits] = range.split('/');
-  const change = { interfaces: [{ name, dhcp: false, addresses: [range], routes: [] }] };
+function validateAddress(name: string, cidr: string): string | null {
+  const [host = '', bits] = cidr.split('/');
+  const change = { interfaces: [{ name, dhcp: false, addresses: [cidr], routes: [] }] };
   if (!isIPv4(host) || !networkChangeSchema.safeParse(change).success)
     return 'Type an IPv4 address of this machine with its prefix, such as 192.0.2.10/24.';
   return isNetworkOrBroadcast(host, Number(bits))
@@ -53,15 +53,15 @@ function addressProblem(name: string, range: string): string | null {
     : null;
 }
 
-function routerProblem(range: string, router: string): string | null {
-  const [host = '', bits] = range.split('/');
+function validateRouter(cidr: string, router: string): string | null {
+  const [host = '', bits] = cidr.split('/');
   const subnet = new BlockList();
   subnet.addSubnet(host, Number(bits));
   if (!isIPv4(router)) return 'Type an IPv4 address, such as 192.0.2.1.';
   if (router === host) return 'That is the address of this machine.';
   return subnet.check(router) && !isNetworkOrBroadcast(router, Number(bits))
     ? null
-    : `That is not a host address in the network of ${range}.`;
+    : `That is not a host address in the network of ${cidr}.`;
 }
 
 const parseDns = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
@@ -74,14 +74,14 @@ export async function promptForNetwork(
   for (;;) {
     const name = await chooseCard(dialog, cards);
     const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
-    const range = await promptUntilValid(dialog, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
-      isDhcp(response) ? null : addressProblem(name, response),
+    const cidr = await promptUntilValid(dialog, 'Address (such as 192.0.2.10/24, or dhcp)', (response) =>
+      isDhcp(response) ? null : validateAddress(name, response),
     );
-    const dhcp = isDhcp(range);
+    const dhcp = isDhcp(cidr);
     const router = dhcp
       ? ''
       : await promptUntilValid(dialog, 'Default gateway (empty: none)', (response) =>
-          response === '' ? null : routerProblem(range, response),
+          response === '' ? null : validateRouter(cidr, response),
         );
     const servers = await promptUntilValid(
       dialog,
@@ -99,7 +99,7 @@ export async function promptForNetwork(
     if (/^n/i.test(confirmation)) continue;
     const routes = router === '' ? [] : [{ to: 'default', via: router }];
     return networkChangeSchema.parse({
-      interfaces: [{ name, dhcp, addresses: dhcp ? [] : [range], routes }],
+      interfaces: [{ name, dhcp, addresses: dhcp ? [] : [cidr], routes }],
       ...(servers !== '' && { dns: parseDns(servers) }),
     });
   }

@@ -1,10 +1,13 @@
 /** Renders the console screen as 80 columns by 24 lines of ASCII. */
-import type { AdminPage, ConsoleStatus } from './status.ts';
+import type { AdminUiEndpoint, ConsoleStatus } from './status.ts';
 
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
 const FINGERPRINT_LINE_CHARS = 48; // 16 of the fingerprint's 32 bytes.
 
-function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonly string[]): string[] {
+function formatAdminUiLines(
+  { address, port, fingerprint }: AdminUiEndpoint,
+  addresses: readonly string[],
+): string[] {
   const hosts = ['0.0.0.0', '::'].includes(address) ? addresses.slice(0, ADDRESSES_MAX) : [address];
   const urls = hosts.map(
     (host) => `    ${fingerprint ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}/`,
@@ -20,7 +23,7 @@ function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonl
   ];
 }
 
-function statusLines(status: ConsoleStatus | null): string[] {
+function formatStatusLines(status: ConsoleStatus | null): string[] {
   if (!status) return ['Waiting for the network (DHCP).'];
   const { addresses, page, firstPassword } = status;
   if (addresses.length === 0) return ['This machine has no network address.'];
@@ -39,9 +42,9 @@ function statusLines(status: ConsoleStatus | null): string[] {
       'Waiting for the gateway. If this persists, log in and run:',
       "    journalctl -u 'sealgate*'",
     ];
-  if (!firstPassword) return pageLines(page, addresses);
+  if (!firstPassword) return formatAdminUiLines(page, addresses);
   return [
-    ...pageLines(page, addresses),
+    ...formatAdminUiLines(page, addresses),
     '',
     `First sign-in: name admin, password ${firstPassword}`,
     'You will be asked to choose a new password. The setup wizard follows.',
@@ -52,7 +55,7 @@ export function renderScreen(status: ConsoleStatus | null, hasRootPassword: bool
   const choices = hasRootPassword
     ? ['l  log in (then change the network with: sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];
-  const lines = ['Sealgate email encryption gateway', '', ...statusLines(status), '', ...choices, ''];
+  const lines = ['Sealgate email encryption gateway', '', ...formatStatusLines(status), '', ...choices, ''];
   // Some of this text comes from gateway processes, which must not be able to send control sequences to root's
   // terminal.
   return lines.map((line) => `${line.replace(/[^ -~]/g, '?')}\n`).join('');

@@ -21,7 +21,9 @@ async function promptWhile<T>(
   interact: (terminal: Terminal) => Promise<T>,
 ): Promise<T | null> {
   const cancellation = new AbortController();
-  const timer = setInterval(() => condition() || cancellation.abort(), POLL_MS);
+  const timer = setInterval(() => {
+    if (!condition()) cancellation.abort();
+  }, POLL_MS);
   try {
     return await withTerminal(interact, cancellation.signal);
   } finally {

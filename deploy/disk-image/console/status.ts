@@ -5,7 +5,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 export const RUN_FOLDER = '/run/sealgate-console';
 export const STATUS_FILE = `${RUN_FOLDER}/situation.json`;
 
-export interface AdminPage {
+export interface AdminUiEndpoint {
   readonly address: string;
   readonly port: number;
   /** The SHA-256 of the certificate currently served, or null without TLS. */
@@ -16,7 +16,7 @@ export interface ConsoleStatus {
   /** IPv4 addresses, excluding loopback. */
   readonly addresses: readonly string[];
   /** Null if the admin UI is not responding or not yet ready for the first sign-in. */
-  readonly page: AdminPage | null;
+  readonly page: AdminUiEndpoint | null;
   readonly firstPassword: string | null;
   /** The machine runs only a webmail server, which has no admin UI. */
   readonly isWebmailOnly?: true;

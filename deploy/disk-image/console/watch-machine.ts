@@ -12,7 +12,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PACKAGE_DATA } from '#node/platform/runtime/unit.ts';
 import { ensureFirstPassword } from './first-sign-in.ts';
 import { runGatewayCommand } from './gateway-command.ts';
-import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './status.ts';
+import { type AdminUiEndpoint, type ConsoleStatus, STATUS_FILE } from './status.ts';
 
 const SETTINGS_FILE = '/etc/sealgate/sealgate.yaml';
 const FAST_POLL_MS = 3000; // While someone is waiting at the screen.
@@ -20,7 +20,7 @@ const SLOW_POLL_MS = 15_000;
 const TIMEOUT_MS = 20_000;
 const CONFIG_RETRY_MS = 30_000; // A starting gateway needs the CPU.
 
-type Listener = Pick<AdminPage, 'address' | 'port'>;
+type Listener = Pick<AdminUiEndpoint, 'address' | 'port'>;
 
 /** The image's default. If the admin UI has moved, the gateway reports its address. */
 const DEFAULT_LISTENER: Listener = { address: '0.0.0.0', port: 8080 };
@@ -30,7 +30,7 @@ const localAddresses = (): string[] =>
     addresses.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => address),
   );
 
-async function configuredListener(): Promise<Listener> {
+async function readConfiguredListener(): Promise<Listener> {
   const { entries } = await runGatewayCommand<{ entries: { name: string; value: string }[] }>('config');
   const entry = (key: string): string =>
     entries
@@ -41,11 +41,11 @@ async function configuredListener(): Promise<Listener> {
 }
 
 /** Connects to the admin UI, so that the fingerprint is the one a browser sees. Returns null if it does not respond. */
-function probeAdminUi({ address, port }: Listener): Promise<AdminPage | null> {
+function probeAdminUi({ address, port }: Listener): Promise<AdminUiEndpoint | null> {
   const host = ['0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address;
   return new Promise((resolve) => {
     const socket = connect({ host, port, rejectUnauthorized: false, timeout: TIMEOUT_MS });
-    const finish = (page: AdminPage | null): void => {
+    const finish = (page: AdminUiEndpoint | null): void => {
       socket.destroy();
       resolve(page);
     };
@@ -64,6 +64,7 @@ export async function watchMachine(): Promise<never> {
   let queriedMs = performance.now();
   let written = '';
   let lastError = '';
+  /** Writes the status if it has changed. Returns whether the admin UI is reachable. */
   function publish(result: Omit<ConsoleStatus, 'addresses'>): boolean {
     const status: ConsoleStatus = { addresses: localAddresses(), ...result };
     const text = JSON.stringify(status);
@@ -78,7 +79,7 @@ export async function watchMachine(): Promise<never> {
     const isResponding = (await probeAdminUi(cached.listener)) !== null;
     if (cached.changedMs !== changedMs && (isResponding || performance.now() - queriedMs > CONFIG_RETRY_MS)) {
       queriedMs = performance.now();
-      cached = { listener: await configuredListener(), changedMs };
+      cached = { listener: await readConfiguredListener(), changedMs };
     }
     if (!isResponding) return notReady;
     return { firstPassword: await ensureFirstPassword(), page: await probeAdminUi(cached.listener) };

@@ -39,12 +39,12 @@ export type ApiRequestEvent =
 export interface ApiRequest {
   readonly attempts: number;
   /** The start of the last attempt. */
-  readonly begun: RequestStart | null;
+  readonly started: RequestStart | null;
   readonly ended: RequestResult | null;
 }
 
 export const apiRequestDecider: Decider<ApiRequestCommand, ApiRequestEvent, ApiRequest, 'overtaken'> = {
-  zero: { attempts: 0, begun: null, ended: null },
+  initialState: { attempts: 0, started: null, ended: null },
   schemas: { ApiRequestBegun: 1, ApiRequestEnded: 1 },
 
   decide(command, request) {
@@ -61,6 +61,6 @@ export const apiRequestDecider: Decider<ApiRequestCommand, ApiRequestEvent, ApiR
 
   evolve: (request, event) =>
     event.type === 'ApiRequestBegun'
-      ? { attempts: request.attempts + 1, begun: event, ended: null }
+      ? { attempts: request.attempts + 1, started: event, ended: null }
       : { ...request, ended: event },
 };

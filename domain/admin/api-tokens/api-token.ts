@@ -17,12 +17,13 @@ export interface ApiTokenDetails {
   readonly tokenId: string;
   /** Hex. */
   readonly sha256: string;
-  /** `operator/<id>`, or `cli`. */
+  /** The token's creator: `operator/<id>`, or `cli`. */
   readonly maker: string;
   /** The scope names defined in `token-scope.ts`. */
   readonly scope: readonly string[];
   /** The only organisation that the token can access, or null for everything its creator can. */
   readonly organisation: string | null;
+  /** When the token expires. */
   readonly until: Instant;
 }
 
@@ -36,10 +37,10 @@ type ApiTokenRefusal = 'already-exists' | 'unknown' | 'malformed';
 
 export type ApiToken =
   | { readonly status: 'absent' }
-  | { readonly status: 'made' | 'revoked'; readonly facts: ApiTokenDetails; readonly madeAt: Instant };
+  | { readonly status: 'made' | 'revoked'; readonly details: ApiTokenDetails; readonly createdAt: Instant };
 
 export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, ApiTokenRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: { ApiTokenMade: 1, ApiTokenRevoked: 1 },
 
   decide(command, token) {
@@ -58,7 +59,7 @@ export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, 
     if (event.type === 'ApiTokenRevoked')
       return token.status === 'absent' ? token : { ...token, status: 'revoked' };
     const { tokenId, sha256, maker, scope, organisation, until, at } = event;
-    return { status: 'made', facts: { tokenId, sha256, maker, scope, organisation, until }, madeAt: at };
+    return { status: 'made', details: { tokenId, sha256, maker, scope, organisation, until }, createdAt: at };
   },
 };
 

@@ -70,7 +70,7 @@ export type ApprovableAction = ConfigurableAction | (typeof MANDATORY_APPROVAL_A
 export type GuardedAction = ApprovableAction | 'end-consent' | 'stop-encryption';
 
 interface ApprovalSubject {
-  /** May be an action from a newer version, which nobody can approve on this gateway. */
+  /** The action to approve. It may come from a newer version, in which case nobody can approve it here. */
   readonly act: string;
   /** The request's details. For `end-consent`, `acts` lists the actions that would no longer need approval. */
   readonly about: Readonly<Record<string, string>>;
@@ -94,7 +94,7 @@ export type ApprovalPolicyCommand = Timed<{
   type: 'DemandConsent';
   acts: ApprovalPolicy;
   /** The smallest number of enabled operators who may approve any one of the added actions (from the read model). */
-  persons: number;
+  approverCount: number;
 }>;
 
 export type ApprovalPolicyEvent = Timed<{ type: 'ConsentDemanded'; acts: ApprovalPolicy }>;
@@ -105,15 +105,15 @@ export const approvalPolicyDecider: Decider<
   ApprovalPolicy,
   'no-second-person'
 > = {
-  zero: [],
+  initialState: [],
   schemas: { ConsentDemanded: 2 },
-  schemaOf: ({ acts }) => (acts.some((action) => action === 'all' || isAccessAction(action)) ? 2 : 1),
+  minSchemaVersion: ({ acts }) => (acts.some((action) => action === 'all' || isAccessAction(action)) ? 2 : 1),
 
   decide(command, current) {
     const acts = [...APPROVABLE_ACTIONS, 'all' as const].filter((action) => command.acts.includes(action));
     if (acts.join() === current.join()) return accept();
     // Nobody could approve, and the requirement could then only be lifted on the host itself.
-    if (acts.some((action) => !current.includes(action)) && command.persons < 2)
+    if (acts.some((action) => !current.includes(action)) && command.approverCount < 2)
       return refuse('no-second-person');
     return accept({ type: 'ConsentDemanded', acts, at: command.at });
   },

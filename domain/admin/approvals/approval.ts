@@ -25,8 +25,9 @@ interface RequestDetails {
   readonly about: Readonly<Record<string, string>>;
   /** Hex SHA-256 of every input that determines the action. */
   readonly digest: string;
-  /** `operator/<id>`, or an operator's token. */
+  /** The requester: `operator/<id>`, or an operator's token. */
   readonly by: string;
+  /** When the request expires. */
   readonly until: Instant;
   /** Lets the requester apply the change without entering it again. Absent if the input, which is JSON, has secrets or files. */
   readonly call?: { readonly procedure: string; readonly input: string } | undefined;
@@ -69,12 +70,12 @@ export type Approval =
   | { readonly status: 'absent' }
   | {
       readonly status: 'asked' | 'approved' | 'declined' | 'used';
-      readonly facts: RequestDetails;
+      readonly details: RequestDetails;
       readonly askedAt: Instant;
     };
 
 export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, ApprovalRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     ApprovalAsked: 2,
     ApprovalGiven: 1,
@@ -83,7 +84,7 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
     ApprovalWaived: 1,
     ApprovalUseUndone: 1,
   },
-  schemaOf: (event) => (event.type === 'ApprovalAsked' && isAccessAction(event.act) ? 2 : 1),
+  minSchemaVersion: (event) => (event.type === 'ApprovalAsked' && isAccessAction(event.act) ? 2 : 1),
 
   decide(command, approval) {
     if (command.type === 'AskApproval') {
@@ -108,10 +109,10 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
       return accept({ type: 'ApprovalWaived', approvalId, act, about, by, at });
     }
     if (approval.status === 'absent') return refuse('unknown');
-    const { status, facts } = approval;
+    const { status, details } = approval;
     const { by, at } = command;
     if (command.type === 'UndoUse')
-      return status === 'used' && by === facts.by
+      return status === 'used' && by === details.by
         ? accept({ type: 'ApprovalUseUndone', by, at })
         : refuse('not-approved');
     if (!isOpen(approval, at)) return refuse('request-ended');
@@ -119,17 +120,17 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
       case 'Approve':
         // The CLI user could be anyone, including the requester.
         if (!by.startsWith('operator/')) return refuse('not-a-person');
-        if (by === accountableActor(facts.by)) return refuse('own-request');
-        if (!canApprove(facts, command.acts)) return refuse('wrong-role');
+        if (by === accountableActor(details.by)) return refuse('own-request');
+        if (!canApprove(details, command.acts)) return refuse('wrong-role');
         return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
       case 'Decline':
         // An approval can be withdrawn until it is used.
-        if (by !== accountableActor(facts.by) && !canApprove(facts, command.acts))
+        if (by !== accountableActor(details.by) && !canApprove(details, command.acts))
           return refuse('wrong-role');
         return accept({ type: 'ApprovalDeclined', by, at });
       case 'UseApproval':
-        if (status !== 'approved' || by !== facts.by) return refuse('not-approved');
-        if (command.digest !== facts.digest) return refuse('approved-something-else');
+        if (status !== 'approved' || by !== details.by) return refuse('not-approved');
+        if (command.digest !== details.digest) return refuse('approved-something-else');
         return accept({ type: 'ApprovalUsed', by, at });
     }
   },
@@ -139,13 +140,13 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
       const { approvalId, act, about, digest, by, until, call, at } = event;
       return {
         status: 'asked',
-        facts: { approvalId, act, about, digest, by, until, ...(call && { call }) },
+        details: { approvalId, act, about, digest, by, until, ...(call && { call }) },
         askedAt: at,
       };
     }
     if (event.type === 'ApprovalWaived') {
       const { approvalId, act, about, by, at } = event;
-      return { status: 'used', facts: { approvalId, act, about, digest: '', by, until: at }, askedAt: at };
+      return { status: 'used', details: { approvalId, act, about, digest: '', by, until: at }, askedAt: at };
     }
     if (approval.status === 'absent') return approval;
     switch (event.type) {
@@ -163,5 +164,5 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
 /** Whether the request can still be approved or used. An erasure that changes a request empties its digest. */
 export function isOpen(approval: Approval, at: Instant): boolean {
   if (approval.status !== 'asked' && approval.status !== 'approved') return false;
-  return at < approval.facts.until && approval.facts.digest !== '';
+  return at < approval.details.until && approval.details.digest !== '';
 }

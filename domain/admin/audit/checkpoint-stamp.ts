@@ -38,6 +38,7 @@ export const stampIntervalSetting = defineSetting({
 interface Stamp extends StampedHead {
   /** TimeStampToken, DER. */
   readonly token: Base64Url;
+  /** The time-stamping authority (TSA) that issued the token. */
   readonly authority: string;
   readonly at: Instant;
 }
@@ -60,7 +61,7 @@ export interface StampsState {
 }
 
 export const stampsDecider: Decider<StampCommand, StampEvent, StampsState, never> = {
-  zero: { last: null, failure: null, version: 0 },
+  initialState: { last: null, failure: null, version: 0 },
   decide(command, { last, failure }) {
     const { at } = command;
     // Record only the first of consecutive failures, so that an unreachable server cannot fill the log.

@@ -23,7 +23,7 @@ export const disclosureStream = (procedure: string): string => `disclosure/${pro
 
 /** Accepts every command, since it records something that has already happened. */
 export const disclosureDecider: Decider<Disclosure, Disclosure, null> = {
-  zero: null,
+  initialState: null,
   decide: (disclosure) => accept(disclosure),
   evolve: () => null,
   schemas: { SecretShown: 1, DataExported: 1, TracesSearched: 1 },

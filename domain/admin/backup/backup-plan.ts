@@ -45,7 +45,7 @@ export interface PlannedBackups {
   /** When scheduled backups were enabled. */
   readonly scheduledAt: Instant;
   /** When the keys or the target last changed. */
-  readonly redirectedAt: Instant;
+  readonly destinationChangedAt: Instant;
 }
 
 const serializeFields = (value: object): string => JSON.stringify(Object.entries(value).sort());
@@ -54,7 +54,7 @@ const planKey = (plan: BackupPlan): string =>
   [destinationKey(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
 
 export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null> = {
-  zero: null,
+  initialState: null,
   decide: ({ plan, at }, current) =>
     current && planKey(current.plan) === planKey(plan)
       ? accept()
@@ -62,8 +62,8 @@ export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBac
   evolve: (current, { plan, at }) => ({
     plan,
     scheduledAt: current && current.plan.everyHours > 0 ? current.scheduledAt : at,
-    redirectedAt:
-      current && destinationKey(current.plan) === destinationKey(plan) ? current.redirectedAt : at,
+    destinationChangedAt:
+      current && destinationKey(current.plan) === destinationKey(plan) ? current.destinationChangedAt : at,
   }),
   schemas: { BackupPlanSet: 1 },
 };
@@ -98,9 +98,9 @@ export function nextBackupAt(
   { testedAt, triedAt, untested = 0 }: BackupHistory,
   erasedAt: Instant,
 ): Instant | null {
-  const { plan, redirectedAt } = planned;
+  const { plan, destinationChangedAt } = planned;
   if (plan.everyHours === 0) return null;
-  if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
+  if (triedAt === null || triedAt < destinationChangedAt) return destinationChangedAt;
   const intervalMs = plan.everyHours * HOUR_MS;
   // Back off: nothing is pruned until a test passes, so a full backup every hour would fill the target.
   const retryMs = Math.min(intervalMs, RETRY_MS * 2 ** Math.max(0, untested - 1));

@@ -2,7 +2,7 @@
  * One backup of one gateway. A backup exports every private key, so its start is recorded before the first byte is
  * written.
  *
- * Stream `backup/<file name>`. `place` is the path or URL of the backup target.
+ * Stream `backup/<file name>`.
  */
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 
@@ -13,6 +13,7 @@ interface BackupStart {
   /** The gateway's name in the settings. */
   readonly gateway: string;
   readonly keys: readonly string[];
+  /** The path or URL of the backup target. */
   readonly place: string;
 }
 
@@ -55,13 +56,13 @@ export interface BackupRun extends BackupStart {
 }
 
 /** Whether the backup has been restored successfully, in a test or for real. */
-export const hasPassed = (run: BackupRun | null): boolean =>
+export const hasPassedRestoreTest = (run: BackupRun | null): boolean =>
   run?.end?.outcome === 'tested' || run?.end?.outcome === 'restored';
 
 type BackupRefusal = 'already-exists' | 'unknown';
 
 export const backupDecider: Decider<BackupCommand, BackupEvent, BackupRun | null, BackupRefusal> = {
-  zero: null,
+  initialState: null,
   schemas: { BackupBegun: 1, BackupEnded: 1, BackupRestored: 1 },
 
   decide(command, run) {

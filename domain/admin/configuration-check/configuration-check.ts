@@ -67,7 +67,7 @@ export interface ConfigurationFacts extends Services {
   /** The mail domains whose incoming mail would take the default route, although the others have a mail server. */
   readonly unroutedDomains: readonly string[];
   /** Null if the server works, or runs on another machine. */
-  serverProblem(site: Site, host: string): ServerProblem | null;
+  findServerProblem(site: Site, host: string): ServerProblem | null;
 }
 
 const MAX_NAMES_SHOWN = 3;
@@ -171,7 +171,7 @@ function siteFindings(site: Site, defaultUrl: string, facts: ConfigurationFacts)
     if (problem === 'loopback') return [{ code: 'link-loopback', facts: { name: url }, source }];
     const findings: Finding[] = [];
     if (problem) findings.push({ code: 'link-not-public', facts: { name: url, context: problem }, source });
-    const serverProblem = facts.serverProblem(site, URL.parse(url)?.hostname ?? '');
+    const serverProblem = facts.findServerProblem(site, URL.parse(url)?.hostname ?? '');
     // An intranet's browsers may trust a private CA, and one finding for its URL is enough.
     if (serverProblem === null || (serverProblem === 'untrusted' && problem)) return findings;
     findings.push({

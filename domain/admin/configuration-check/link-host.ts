@@ -17,19 +17,21 @@ export function findLinkProblem(url: string): LinkProblem | null {
   // The parser normalises an address as browsers do, such as `127.1`, `2130706433` or `[0:0::1]`.
   const parsed = URL.parse(url);
   if (!parsed) return 'internal';
-  return hostProblem(parsed.hostname.replace(/\.$/, '')) ?? (parsed.protocol === 'https:' ? null : 'http');
+  return (
+    findHostProblem(parsed.hostname.replace(/\.$/, '')) ?? (parsed.protocol === 'https:' ? null : 'http')
+  );
 }
 
-function hostProblem(host: string): LinkProblem | null {
-  if (host.startsWith('[')) return ipv6Problem(host.slice(1, -1));
-  if (/^[\d.]+$/.test(host)) return ipv4Problem(host.split('.').map(Number));
+function findHostProblem(host: string): LinkProblem | null {
+  if (host.startsWith('[')) return findIpv6Problem(host.slice(1, -1));
+  if (/^[\d.]+$/.test(host)) return findIpv4Problem(host.split('.').map(Number));
   if (LOOPBACK_NAME.test(host)) return 'loopback';
   if (!host.includes('.') || INTERNAL_NAME.test(host)) return 'internal';
   return EXAMPLE_NAME.test(host) ? 'example' : null;
 }
 
 /** RFC 6890. */
-function ipv4Problem([first = 0, second = 0, third = 0]: readonly number[]): LinkProblem | null {
+function findIpv4Problem([first = 0, second = 0, third = 0]: readonly number[]): LinkProblem | null {
   if (first === 127 || first === 0) return 'loopback';
   if (['192.0.2', '198.51.100', '203.0.113'].includes(`${first}.${second}.${third}`)) return 'example';
   const isPrivate =
@@ -43,12 +45,12 @@ function ipv4Problem([first = 0, second = 0, third = 0]: readonly number[]): Lin
   return isPrivate ? 'private' : null;
 }
 
-function ipv6Problem(address: string): LinkProblem | null {
+function findIpv6Problem(address: string): LinkProblem | null {
   if (address === '::' || address === '::1') return 'loopback';
   const mapped = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(address);
   if (mapped) {
     const groups = mapped.slice(1).map((group) => Number.parseInt(group, 16));
-    return ipv4Problem(groups.flatMap((group) => [group >> 8, group & 0xff]));
+    return findIpv4Problem(groups.flatMap((group) => [group >> 8, group & 0xff]));
   }
   if (address.startsWith('2001:db8:')) return 'example';
   const isGlobalUnicast = /^[23][0-9a-f]{3}:/.test(address);

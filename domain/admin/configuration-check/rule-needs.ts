@@ -16,7 +16,7 @@ import { actionsNamed, endsMessage } from '#domain/policy/rules/rule-actions.ts'
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import { chooseEncryption } from '#domain/policy/steps/encryption.ts';
-import { chooseFiles } from '#domain/policy/steps/large-files.ts';
+import { chooseAttachmentHandling } from '#domain/policy/steps/large-files.ts';
 
 export interface Services {
   readonly webmailServers: number;
@@ -140,12 +140,12 @@ function requiredMethods({ when }: Rule): Set<Method> {
 function createNewRecipient(services: Services, required: ReadonlySet<Method>): RecipientFacts {
   const { unavailableReason } = computeWebmailFacts({
     sender: SENDER,
-    senderIsOurs: true,
+    isSenderInternal: true,
     zone: SAMPLE_MESSAGE.zone,
     receivedAt: SAMPLE_MESSAGE.receivedAtMs,
-    account: webmailAccountDecider.zero,
+    account: webmailAccountDecider.initialState,
     policy: { ...DEFAULT_WEBMAIL_POLICY, url: services.webmailUrl },
-    servers: services.webmailServers,
+    serverCount: services.webmailServers,
   });
   const noKey = reason('cause.unknownAddress');
   return {
@@ -176,7 +176,7 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   const { method } = encryption;
   const fileSteps: Reason[] = [];
   const [linkFiles] = actionsNamed([pass], 'linkFiles');
-  const files = chooseFiles(
+  const files = chooseAttachmentHandling(
     linkFiles,
     method,
     SAMPLE_MESSAGE,
@@ -184,7 +184,7 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
     pass.deliverTo ?? NEW_RECIPIENT,
     fileSteps,
   );
-  const linked = 'areSeparate' in files && files.areSeparate ? files : null;
+  const linked = 'areLinked' in files && files.areLinked ? files : null;
   const mailbox = method === 'webmail' ? encryption : linked;
   const [sign] = actionsNamed([pass], 'sign');
   const hasKey = method === 'smime' || method === 'openpgp';

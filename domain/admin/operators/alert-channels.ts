@@ -36,7 +36,7 @@ export const alertChannelsDecider: Decider<
   AlertChannelList,
   'too-many'
 > = {
-  zero: [],
+  initialState: [],
   schemas: { AlarmChannelSet: 1, AlarmChannelRemoved: 1 },
 
   decide(command, channels) {

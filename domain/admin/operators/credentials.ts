@@ -63,7 +63,7 @@ export interface Credentials extends SurvivingSession {
   readonly app: { readonly secret: string; readonly usedStep: number; readonly at: Instant } | null;
   readonly passkeys: readonly (OperatorPasskey & { readonly at: Instant })[];
   /** SHA-256 digests of the unused recovery codes. */
-  readonly recovery: readonly string[];
+  readonly recoveryCodeDigests: readonly string[];
   /** Digests of recently signed passkey challenges. */
   readonly challenges: readonly string[];
   readonly identity: Identity | null;
@@ -77,7 +77,15 @@ export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys
   app !== null || passkeys.length > 0;
 
 export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, Credentials, Refusal> = {
-  zero: { app: null, passkeys: [], recovery: [], challenges: [], identity: null, generation: 0, keeps: null },
+  initialState: {
+    app: null,
+    passkeys: [],
+    recoveryCodeDigests: [],
+    challenges: [],
+    identity: null,
+    generation: 0,
+    keeps: null,
+  },
   schemas: {
     OperatorAppAdded: 1,
     OperatorPasskeyAdded: 1,
@@ -128,7 +136,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         if (command.step <= credentials.app.usedStep) return refuse('used'); // RFC 6238 §5.2
         return accept({ type: 'OperatorAppCodeUsed', step: command.step, at });
       case 'UseRecoveryCode':
-        if (!credentials.recovery.includes(command.digest)) return refuse('used');
+        if (!credentials.recoveryCodeDigests.includes(command.digest)) return refuse('used');
         return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
       case 'UsePasskey':
         if (!hasPasskey(command.id)) return refuse('unknown');
@@ -157,7 +165,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
       case 'OperatorPasskeyAdded':
         return { ...nextGeneration(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
       case 'OperatorRecoveryCodesMade':
-        return { ...credentials, recovery: event.digests };
+        return { ...credentials, recoveryCodeDigests: event.digests };
       case 'OperatorFactorRemoved': {
         const isRetained = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
         const remaining = {
@@ -167,13 +175,16 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         return {
           ...nextGeneration(event),
           ...remaining,
-          recovery: hasFactor(remaining) ? credentials.recovery : [],
+          recoveryCodeDigests: hasFactor(remaining) ? credentials.recoveryCodeDigests : [],
         };
       }
       case 'OperatorAppCodeUsed':
         return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };
       case 'OperatorRecoveryCodeUsed':
-        return { ...credentials, recovery: credentials.recovery.filter((digest) => digest !== event.digest) };
+        return {
+          ...credentials,
+          recoveryCodeDigests: credentials.recoveryCodeDigests.filter((digest) => digest !== event.digest),
+        };
       case 'OperatorPasskeyUsed':
         return {
           ...credentials,

@@ -24,6 +24,7 @@ interface OperatorDetails {
 export type OperatorCommand = Timed<
   | ({
       type: 'AddOperator';
+      /** Names of custom roles. */
       ownRoles?: readonly string[] | undefined;
       /** The only organisation that the operator can access. If absent, all organisations and the gateway itself. */
       organisation?: string | undefined;
@@ -37,7 +38,7 @@ export type OperatorCommand = Timed<
   | {
       type: 'ChangeRoles';
       roles: readonly Role[];
-      /** Unchanged if absent. */
+      /** Names of custom roles. Unchanged if absent. */
       ownRoles?: readonly string[] | undefined;
       /** The number of other enabled administrators of the whole gateway (from the read model). */
       otherAdministrators: number;
@@ -74,7 +75,7 @@ const SIGN_IN_NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/; // Safe in URLs, file names 
 const ARGON2ID_HASH = /^\$argon2id\$v=19\$m=\d+,t=\d+,p=\d+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+$/;
 
 export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, OperatorRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     OperatorAdded: 1,
     OperatorScopeChosen: 1,

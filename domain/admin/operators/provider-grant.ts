@@ -51,7 +51,7 @@ export interface ProviderAccount {
 }
 
 export const grantDecider: Decider<GrantEvent, GrantEvent, ProviderAccount> = {
-  zero: { grant: null, confirmedAt: 0, failure: null, refusal: null, refusedAt: 0 },
+  initialState: { grant: null, confirmedAt: 0, failure: null, refusal: null, refusedAt: 0 },
   schemas: {
     ProviderGrantReceived: 1,
     ProviderAccountConfirmed: 1,

@@ -16,7 +16,7 @@ export const roleSplitDecider: Decider<
   Timed<{ type: 'RoleSplitConfirmed' }>,
   boolean
 > = {
-  zero: false,
+  initialState: false,
   schemas: { RoleSplitConfirmed: 1 },
   decide: ({ at }, isConfirmed) => (isConfirmed ? accept() : accept({ type: 'RoleSplitConfirmed', at })),
   evolve: () => true,

@@ -45,7 +45,7 @@ type CustomRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-
 type CustomRole = readonly string[] | null;
 
 export const customRoleDecider: Decider<CustomRoleCommand, CustomRoleEvent, CustomRole, CustomRoleRefusal> = {
-  zero: null,
+  initialState: null,
   schemas: { RoleDefined: 1, RoleRemoved: 1 },
 
   decide(command, role) {

@@ -49,7 +49,7 @@ export interface Session extends SessionStart {
 }
 
 export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null> = {
-  zero: null,
+  initialState: null,
   schemas: { OperatorSignedIn: 1, OperatorSessionUsed: 1, OperatorConfirmed: 1, OperatorSessionEnded: 1 },
 
   decide(event, session) {

@@ -115,7 +115,7 @@ const isDeepEqual = (a: object | null, b: object | null): boolean =>
 
 export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 'already-exists'> = {
   // Everything is off by default, so that scripts keep working after an upgrade.
-  zero: {
+  initialState: {
     policy: { secondFactor: false, confirmDangerous: false },
     provider: null,
     breakGlass: null,
@@ -128,7 +128,7 @@ export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 
     BreakGlassChosen: 1,
     BreakGlassAcknowledged: 1,
   },
-  schemaOf(event) {
+  minSchemaVersion(event) {
     if (event.type === 'SignInProviderSet') return 'checkAccounts' in event.provider ? 2 : 1;
     if (event.type !== 'SignInPolicySet') return 1;
     const { initialPasswordHours, callsPerMinute, secondFactorAfterDemo } = event.policy;

@@ -33,7 +33,7 @@ export type ChecklistEvent = Timed<
 
 /** The state is the list of dismissed items. */
 export const checklistDecider: Decider<ChecklistCommand, ChecklistEvent, readonly ChecklistItem[]> = {
-  zero: [],
+  initialState: [],
   schemas: { ChecklistItemDismissed: 1, ChecklistItemRestored: 1 },
   decide({ item, isDismissed, at }, dismissed) {
     if (dismissed.includes(item) === isDismissed) return accept();

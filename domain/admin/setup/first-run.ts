@@ -83,6 +83,7 @@ export const answersSchema = z.strictObject({
       z.strictObject({ kind: z.literal('relay'), ...server }),
     ])
     .nullish(),
+  /** The CA that issues users' certificates: a new built-in one, or an imported one. */
   authority: z
     .discriminatedUnion('kind', [
       z.strictObject({
@@ -115,7 +116,7 @@ export const answersSchema = z.strictObject({
       z.strictObject({ kind: z.literal('upload'), ...webmailSite }),
     ])
     .nullish(),
-  /** An alternative to `encryption`. `book` names a rule set template. */
+  /** An alternative to `encryption`. `book` names a rule set template; `always` lists senders who always encrypt. */
   rules: z
     .strictObject({ book: z.enum(RULE_SET_TEMPLATES), always: z.array(wordSchema).max(LIST_MAX).default([]) })
     .nullish(),
@@ -146,7 +147,7 @@ export interface FirstRun {
 }
 
 export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> = {
-  zero: { answers: {}, rulesAnsweredAt: 0, isDeclined: false },
+  initialState: { answers: {}, rulesAnsweredAt: 0, isDeclined: false },
   decide(command, { isDeclined }) {
     const { at } = command;
     if (command.type === 'AnswerFirstRun')
@@ -160,7 +161,7 @@ export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> 
     return { ...run, answers, rulesAnsweredAt: isChanged ? event.at : run.rulesAnsweredAt };
   },
   schemas: { FirstRunAnswered: 2, FirstRunDeclined: 1 },
-  schemaOf: (event) =>
+  minSchemaVersion: (event) =>
     event.type === 'FirstRunAnswered' && SCHEMA_2_ANSWERS.some((name) => event.answers[name] !== undefined)
       ? 2
       : 1,

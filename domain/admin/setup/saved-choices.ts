@@ -3,7 +3,7 @@ import type { RuleChoices } from '#domain/policy/templates/rule-set-choices.ts';
 
 interface RulesAnswer {
   readonly encryption?: RuleChoices | null | undefined;
-  /** `book` names a rule set template. */
+  /** `book` names a rule set template. `always` lists the senders whose mail is always encrypted. */
   readonly rules?: { readonly book: string; readonly always: string[] } | null | undefined;
 }
 
@@ -31,7 +31,7 @@ export function isSameRulesAnswer(a: RulesAnswer, b: RulesAnswer): boolean {
 function canonicalize(answer: RulesAnswer): string {
   const saved = toRuleChoices(answer);
   if (saved === null) return '';
-  const { content, journalWithoutTls = false, ...others } = saved;
-  const choices = { ...others, content: content.toSorted(), journalWithoutTls };
+  const { content, journalWithoutTls = false, ...rest } = saved;
+  const choices = { ...rest, content: content.toSorted(), journalWithoutTls };
   return JSON.stringify(choices, Object.keys(choices).sort());
 }

@@ -15,11 +15,13 @@ export interface ChangedEntry {
 }
 
 type SettingsCommand = Timed<
-  { type: 'ChangeSettings'; entries: readonly ChangedEntry[] } | { type: 'PutBackSettings'; problem: string }
+  { type: 'ChangeSettings'; entries: readonly ChangedEntry[] } | { type: 'RollBackSettings'; problem: string }
 >;
 
 type SettingsEvent = Timed<
-  { type: 'SettingsChanged'; entries: readonly ChangedEntry[] } | { type: 'SettingsPutBack'; problem: string }
+  | { type: 'SettingsChanged'; entries: readonly ChangedEntry[] }
+  /** The last change was rolled back. */
+  | { type: 'SettingsPutBack'; problem: string }
 >;
 
 /** The last change. If it was rolled back, `problem` says why. */
@@ -30,7 +32,7 @@ export type LastChange = {
 } | null;
 
 export const settingsDecider: Decider<SettingsCommand, SettingsEvent, LastChange> = {
-  zero: null,
+  initialState: null,
   decide(command, last) {
     const { at } = command;
     if (command.type === 'ChangeSettings')

@@ -116,7 +116,7 @@ export const sharedSettingsDecider: Decider<
   SharedSettings,
   'settings-changed'
 > = {
-  zero: { isDefault: false, revision: 0, values: [], last: null },
+  initialState: { isDefault: false, revision: 0, values: [], last: null },
   decide(command, { isDefault, revision, values, last }) {
     const { at } = command;
     if (command.type === 'RollBackSharedSettings')
@@ -150,6 +150,6 @@ export const sharedSettingsDecider: Decider<
   },
   schemas: { SettingsSharingEnabled: 1, SharedSettingsChanged: 2, SharedSettingsRolledBack: 1 },
   // Earlier releases reject shared settings that include `webmail`.
-  schemaOf: (event) =>
+  minSchemaVersion: (event) =>
     event.type === 'SharedSettingsChanged' && event.entries.some(({ name }) => name === 'webmail') ? 2 : 1,
 };

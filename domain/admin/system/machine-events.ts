@@ -46,7 +46,7 @@ export const machineStream = (node: string): string => `machine/${node}`;
 
 /** Commands are recorded as they are, since the action has already happened. */
 export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null> = {
-  zero: null,
+  initialState: null,
   decide: (action) => accept(action),
   evolve: () => null,
   schemas: {

@@ -22,7 +22,7 @@ export interface ReportSchedule {
 }
 
 export const monthlyReportDecider: Decider<MonthlyReportCommand, MonthlyReportEvent, ReportSchedule> = {
-  zero: { to: [], lastMonth: '' },
+  initialState: { to: [], lastMonth: '' },
   schemas: { ReportRecipientsSet: 1, MonthlyReportSent: 1 },
 
   decide(command, state) {

@@ -93,8 +93,8 @@ type SharedCommand = Timed<
     | { type: 'Order'; terms: AcmeTerms }
     | { type: 'StopOrdering' }
     | { type: 'BeginAttempt'; expected: OrderVersion; gateway: string }
-    /** `askedAtMs` is the retry time that the CA requested. */
-    | { type: 'FailAttempt'; expected: OrderVersion; problem: string; askedAtMs: number }
+    /** `retryAtMs` is the retry time that the CA requested. */
+    | { type: 'FailAttempt'; expected: OrderVersion; problem: string; retryAtMs: number }
     | { type: 'CompleteAttempt'; expected: OrderVersion; certificate: SharedCertificate; dueAtMs: number }
   )
 >;
@@ -129,7 +129,7 @@ export const sharedCertificatesDecider: Decider<
   SharedCertificates,
   'superseded'
 > = {
-  zero: { servers: {}, uploadedKeys: {} },
+  initialState: { servers: {}, uploadedKeys: {} },
   schemas: {
     SharedCertificateUploaded: 1,
     SharedCertificateRemoved: 1,
@@ -165,7 +165,7 @@ export const sharedCertificatesDecider: Decider<
     }
     if (order.attempt?.problem !== null) return refuse('superseded');
     if (command.type === 'FailAttempt') {
-      const dueAtMs = nextRetryTime(order.failures - 1, at, command.askedAtMs);
+      const dueAtMs = nextRetryTime(order.failures - 1, at, command.retryAtMs);
       return accept({
         type: 'SharedCertificateAttemptFailed',
         server,

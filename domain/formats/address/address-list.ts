@@ -73,22 +73,22 @@ export function parseAddressList(value: string): AddressListResult {
     const element = readElement(value, position);
     if (element === null) return refuseList('list-syntax');
     position = element.end + 1;
-    if (element.stop === ':') {
+    if (element.separator === ':') {
       if (inGroup || element.angle !== null || element.bare.trim() === '') return refuseList('list-syntax');
       hasGroup = true;
       inGroup = true;
       continue;
     }
-    if (element.stop === ';' && !inGroup) return refuseList('list-syntax');
+    if (element.separator === ';' && !inGroup) return refuseList('list-syntax');
     if (element.angle === null && element.bare.replace(/[( \t]/g, '') === '') {
       // RFC 5322 §4.4 allows empty elements: only white space and comments between commas.
-      if (element.stop === ';') inGroup = false;
+      if (element.separator === ';') inGroup = false;
       continue;
     }
     const mailbox = readMailbox(element);
     if (!('address' in mailbox)) return mailbox;
     mailboxes.push(mailbox);
-    if (element.stop === ';') inGroup = false;
+    if (element.separator === ';') inGroup = false;
   }
   if (inGroup) return refuseList('list-syntax');
   return { ok: true, mailboxes, hasGroup };
@@ -101,14 +101,22 @@ interface ListElement {
   bare: string;
   /** The unquoted text outside comments and angle brackets, which forms the display name. */
   words: string;
+  /** The text between angle brackets, if any. */
   angle: string | null;
   comment: string;
-  stop: ',' | ':' | ';' | '';
+  separator: ',' | ':' | ';' | '';
   end: number;
 }
 
 function readElement(value: string, start: number): ListElement | null {
-  const element: ListElement = { bare: '', words: '', angle: null, comment: '', stop: '', end: value.length };
+  const element: ListElement = {
+    bare: '',
+    words: '',
+    angle: null,
+    comment: '',
+    separator: '',
+    end: value.length,
+  };
   for (let i = start; i < value.length; i += 1) {
     const c = value[i]!;
     if (c === '(') {
@@ -135,7 +143,7 @@ function readElement(value: string, start: number): ListElement | null {
       element.bare += value.slice(i, end + 1);
       i = end;
     } else if (c === ',' || c === ':' || c === ';') {
-      return { ...element, stop: c, end: i };
+      return { ...element, separator: c, end: i };
     } else if (element.angle !== null && c !== ' ' && c !== '\t') {
       return null; // Only white space and comments may follow `>`.
     } else {

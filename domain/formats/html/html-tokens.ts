@@ -2,7 +2,7 @@
 
 export type HtmlToken =
   /** The source text, with character references not yet decoded. */
-  | { readonly kind: 'text' | 'sheet'; readonly text: string }
+  | { readonly kind: 'text' | 'stylesheet'; readonly text: string }
   /** `attributes`: the source between the name and the `>`. */
   | { readonly kind: 'open' | 'close'; readonly name: string; readonly attributes: string };
 
@@ -41,7 +41,7 @@ export function* tokenizeHtml(html: string): Generator<HtmlToken> {
       const kind = start[1] === '/' ? 'close' : 'open';
       if (kind === 'open' && SKIPPED_ELEMENTS.has(name) && html[end - 1] !== '/') {
         const [contentEnd, elementEnd] = endOfElement(html, at, name);
-        if (name === 'style') yield { kind: 'sheet', text: html.slice(at, contentEnd) };
+        if (name === 'style') yield { kind: 'stylesheet', text: html.slice(at, contentEnd) };
         at = elementEnd;
       } else yield { kind, name, attributes: html.slice(open + start[0].length, end) };
     }

@@ -138,14 +138,17 @@ function nativeDecode(buffer: Buffer, at: number, run: Run): Buffer | null {
   return decoded.length === (run.lines * run.characters * 3) / 4 ? decoded : null;
 }
 
-/** Value of each character (the URL-safe two included); 64 = skipped, 65 = padding. */
+const SKIPPED = 64;
+const PADDING = 65;
+
+/** The 6-bit value of each character, including the two URL-safe ones; otherwise `SKIPPED` or `PADDING`. */
 const VALUES = ((): Uint8Array => {
-  const values = new Uint8Array(256).fill(64);
+  const values = new Uint8Array(256).fill(SKIPPED);
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
   for (let i = 0; i < 64; i += 1) values[alphabet.charCodeAt(i)] = i;
   values[0x2d] = 62;
   values[0x5f] = 63;
-  values[0x3d] = 65;
+  values[0x3d] = PADDING;
   return values;
 })();
 
@@ -163,7 +166,7 @@ class Base64Decoder {
     let n = 0;
     for (let i = 0; i < chunk.length; i += 1) {
       const value = VALUES[chunk[i]!]!;
-      if (value < 64) {
+      if (value < SKIPPED) {
         this.#bits = (this.#bits << 6) | value;
         this.#count += 1;
         if (this.#count < 4) continue;
@@ -173,7 +176,7 @@ class Base64Decoder {
         n += 3;
         this.#count = 0;
         this.#bits = 0;
-      } else if (value === 65 && this.#count > 0) n += this.#flush(out, n);
+      } else if (value === PADDING && this.#count > 0) n += this.#flush(out, n);
     }
     return out.subarray(0, n);
   }

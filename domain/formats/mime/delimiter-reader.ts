@@ -85,6 +85,8 @@ const fieldNames = (lines: Uint8Array): string[] =>
 const isBlank = (octet: number): boolean => octet === 0x20 || octet === 0x09;
 
 const DASH = 0x2d;
+/** Returned by `#lineFeedFrom` in place of an offset. */
+const HEADER_TOO_LONG = -2;
 const LINE_WITH_DASHES = Buffer.from('\n--');
 
 export interface Delimiter {
@@ -137,7 +139,7 @@ export class DelimiterReader {
     let mboxSeparatorEnd = -1;
     while (true) {
       const lf = this.#lineFeedFrom(line, start);
-      if (lf === -2) return null;
+      if (lf === HEADER_TOO_LONG) return null;
       const end = lf === -1 ? this.#window.end : lf + 1;
       const length = end - line - (lf === -1 ? 0 : 1);
       const first = this.#octet(line);
@@ -188,13 +190,13 @@ export class DelimiterReader {
     return false;
   }
 
-  /** The offset of the next LF; -1 at the end of the message, -2 if the header that begins at `start` is too long. */
+  /** The offset of the next LF; -1 at the end of the message, or `HEADER_TOO_LONG` for the header at `start`. */
   #lineFeedFrom(from: number, start: number): number {
     let searched = from;
     while (true) {
       const found = this.#window.bytes.indexOf(0x0a, searched - this.#window.start);
       const end = found === -1 ? this.#window.end : this.#window.start + found;
-      if (end - start > HEADER_BYTES_MAX) return -2;
+      if (end - start > HEADER_BYTES_MAX) return HEADER_TOO_LONG;
       if (found !== -1) return end;
       searched = this.#window.end;
       if (!this.#window.advance(Math.max(0, start - 2))) return -1;

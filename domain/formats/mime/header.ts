@@ -191,16 +191,12 @@ function writeField(name: string, value: string): Uint8Array {
   let line = `${name}:`;
   // Each word keeps its leading white space, so that unfolding restores the value.
   for (const word of ` ${value}`.match(/[ \t]+[^ \t]*/g)!) {
-    if (
-      line.length + word.length > LINE_LENGTH_RECOMMENDED &&
-      lines.length + line.length > 0 &&
-      word.trim() !== ''
-    ) {
-      if (line.length > name.length + 1 || lines.length > 0) {
-        lines.push(line);
-        line = word;
-        continue;
-      }
+    const isTooLong = line.length + word.length > LINE_LENGTH_RECOMMENDED;
+    const hasValue = line.length > name.length + 1 || lines.length > 0;
+    if (isTooLong && hasValue && word.trim() !== '') {
+      lines.push(line);
+      line = word;
+      continue;
     }
     line += word;
   }

@@ -98,7 +98,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
   if (!isProtected && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
   const stray = newBoundary === null || isProtected ? null : findStrayTexts(writer.octets, entity);
   if (newBoundary !== null && stray !== null) {
-    wrap(writer, entity, stray, newBoundary);
+    wrapWithStrayTexts(writer, entity, stray, newBoundary);
     return;
   }
   const fieldsEnd = newBoundary === null ? entity.headerEnd : endOfScriptFields(entity.header);
@@ -199,7 +199,12 @@ function writeBody(
 }
 
 /** Writes the entity and its stray texts, in order, as the parts of a new multipart/mixed. */
-function wrap(writer: Writer, entity: MimeEntity, stray: StrayTexts, newBoundary: () => string): void {
+function wrapWithStrayTexts(
+  writer: Writer,
+  entity: MimeEntity,
+  stray: StrayTexts,
+  newBoundary: () => string,
+): void {
   const boundary = newBoundary();
   const otherFields = entity.header.fields
     .filter((field) => !isContentField(field))

@@ -6,13 +6,13 @@ export const isRegExp = (pattern: string): boolean =>
 
 /** Why the pattern is not allowed in a new rule set, or null if it is valid. */
 export function regExpProblem(pattern: string): string | null {
-  const problem = syntaxProblem(pattern);
+  const problem = findSyntaxProblem(pattern);
   if (problem !== null) return problem;
   return linearRegExp(pattern.slice(1, -1)) ? null : `${pattern}: too many repetitions, or an unknown group`;
 }
 
 /** Problems that make a pattern unusable in every version. */
-function syntaxProblem(pattern: string): string | null {
+function findSyntaxProblem(pattern: string): string | null {
   const source = pattern.slice(1, -1);
   if (/\(\?[=!<]|\\[1-9]|\\k</.test(source))
     return `${pattern}: look-around and back references are not allowed`;
@@ -36,7 +36,7 @@ export const regExpProblems = (patterns: string | readonly string[]): string[] =
 
 /** Returns null if the pattern is not a regular expression, or is one that no version supports. */
 export function compileRegExp(pattern: string): ((value: string) => boolean) | null {
-  if (!isRegExp(pattern) || syntaxProblem(pattern) !== null) return null;
+  if (!isRegExp(pattern) || findSyntaxProblem(pattern) !== null) return null;
   const source = pattern.slice(1, -1);
   const matches = linearRegExp(source);
   if (matches) return matches;

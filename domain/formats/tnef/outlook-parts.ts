@@ -29,7 +29,7 @@ export interface PartSettings {
 export interface OutlookParts {
   readonly plain: Part | null;
   /** The HTML body with its inline images. */
-  readonly rich: Part | null;
+  readonly html: Part | null;
   readonly calendar: Part | null;
   readonly files: readonly Part[];
   /** If Outlook signed or encrypted the message: its entire content, byte for byte. */
@@ -53,7 +53,7 @@ export function toMimeParts(
   const images = [...inlineFiles].map((file) => filePart(file, participants, settings, 'inline'));
   return {
     plain: text.trim() === '' ? null : textPart(text),
-    rich:
+    html:
       htmlPart &&
       (images.length === 0
         ? htmlPart
@@ -203,7 +203,7 @@ function messagePart(
   const body =
     parts.sealed ??
     mixedPart(
-      [alternativePart([parts.plain, parts.rich, parts.calendar], settings), ...parts.files],
+      [alternativePart([parts.plain, parts.html, parts.calendar], settings), ...parts.files],
       settings,
     );
   const fields = Buffer.concat([

@@ -89,13 +89,13 @@ class HtmlWriter implements RtfWriter {
   #isInLink = false;
 
   text(text: string, format: RtfStyle): void {
-    const { bold, italic, underline, struck, size, colour } = format;
+    const { bold, italic, underline, strikethrough, size, colour } = format;
     const rgb = this.colours[colour];
     const style = [size > 0 ? `font-size:${size / 2}pt` : '', colour > 0 && rgb ? `color:${rgb}` : ''].filter(
       (declaration) => declaration !== '',
     );
     let result = escapeHtml(text).replace(/ {2}/g, ' &nbsp;');
-    if (struck) result = `<s>${result}</s>`;
+    if (strikethrough) result = `<s>${result}</s>`;
     if (underline) result = `<u>${result}</u>`;
     if (italic) result = `<i>${result}</i>`;
     if (bold) result = `<b>${result}</b>`;

@@ -12,7 +12,7 @@ export interface RtfStyle {
   readonly bold: boolean;
   readonly italic: boolean;
   readonly underline: boolean;
-  readonly struck: boolean;
+  readonly strikethrough: boolean;
   /** In half points; 0 inherits the surrounding size. */
   readonly size: number;
   /** An index into the colour table; 0 inherits the surrounding colour. */
@@ -43,7 +43,14 @@ export interface RtfWriter {
   embedded?(kind: 'pict' | 'objdata', octets: Buffer): void;
 }
 
-const PLAIN: RtfStyle = { bold: false, italic: false, underline: false, struck: false, size: 0, colour: 0 };
+const PLAIN: RtfStyle = {
+  bold: false,
+  italic: false,
+  underline: false,
+  strikethrough: false,
+  size: 0,
+  colour: 0,
+};
 /** Word nests a few dozen levels. */
 const DEPTH_MAX = 1_000;
 
@@ -164,6 +171,7 @@ export class RtfReader {
   #escapedOctets: number[] = [];
   #toSkip = 0;
   #isStarred = false;
+  /** The colour table entry being read: red, green, blue, and 1 once any of them has been set. */
   #rgb = [0, 0, 0, 0];
   #field = '';
   #linkDepth = 0;
@@ -308,7 +316,7 @@ export class RtfReader {
     else if (word === 'i') state.style = { ...style, italic: isOn };
     else if (word === 'ul') state.style = { ...style, underline: isOn };
     else if (word === 'ulnone') state.style = { ...style, underline: false };
-    else if (word === 'strike') state.style = { ...style, struck: isOn };
+    else if (word === 'strike') state.style = { ...style, strikethrough: isOn };
     else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
     else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
     else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);

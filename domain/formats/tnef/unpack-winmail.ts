@@ -46,7 +46,7 @@ export interface UnpackResult {
   /** Set if a `winmail.dat` is kept alongside its unpacked parts. */
   readonly outlookOnly?: OutlookOnly;
   /** At least one file was not unpacked. */
-  readonly hasUnread: boolean;
+  readonly hasUnreadable: boolean;
 }
 
 /** The Content-Description of a `winmail.dat` that is kept alongside its unpacked parts. */
@@ -87,12 +87,12 @@ export function unpackWinmail(
   const notes: string[] = [];
   const retainedMessages: OutlookMessage[] = [];
   const budget = createTnefBudget();
-  let hasUnread = false;
+  let hasUnreadable = false;
   for (const [i, tnefPart] of tnefParts.entries()) {
     const result = i < FILES_MAX ? unpackTnefPart(octets, tnefPart, settings, budget) : TOO_MANY_FILES;
     notes.push(result.note);
     changes.push(...result.changes);
-    hasUnread ||= result.changes.length === 0;
+    hasUnreadable ||= result.changes.length === 0;
     if (result.retained) retainedMessages.push(result.retained);
   }
   const outlookOnly = {
@@ -102,7 +102,7 @@ export function unpackWinmail(
   return {
     octets: changes.length === 0 ? null : applyChanges(octets, changes),
     notes: [...new Set(notes)],
-    hasUnread,
+    hasUnreadable,
     ...(retainedMessages.length > 0 && { outlookOnly }),
   };
 }
@@ -144,7 +144,7 @@ interface TnefPart {
   /** Null if the file is the message's entire content. */
   readonly parent: MimeEntity | null;
   /** The enclosing message, which may itself be attached. */
-  readonly mail: MimeEntity;
+  readonly enclosingMessage: MimeEntity;
 }
 
 function findTnefParts(root: MimeEntity, insideSignatures: boolean): TnefPart[] {
@@ -156,9 +156,13 @@ function findTnefParts(root: MimeEntity, insideSignatures: boolean): TnefPart[] 
     const isSigned = context.isSigned || (type === 'multipart/signed' && !insideSignatures);
     const isMessage = type.startsWith('message/');
     for (const child of entity.children)
-      collect(child, { isSigned, parent: isMessage ? null : entity, mail: isMessage ? child : context.mail });
+      collect(child, {
+        isSigned,
+        parent: isMessage ? null : entity,
+        enclosingMessage: isMessage ? child : context.enclosingMessage,
+      });
   };
-  collect(root, { isSigned: false, parent: null, mail: root });
+  collect(root, { isSigned: false, parent: null, enclosingMessage: root });
   return tnefParts;
 }
 
@@ -201,16 +205,16 @@ function planReplacement(
   message: OutlookMessage,
   settings: PartSettings,
 ): Unpacked {
-  const { file, parent, mail } = tnefPart;
-  const participants = parseParticipants(mail.header);
+  const { file, parent, enclosingMessage } = tnefPart;
+  const participants = parseParticipants(enclosingMessage.header);
   const parts = toMimeParts(message, participants, settings);
   const text = parent?.contentType.value === 'multipart/mixed' ? findTextBefore(parent, file) : null;
   const isBlank = text !== null && isBlankText(octets, text);
   if (parts.sealed !== null) {
     const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
-    const isAlone = parent === null || (parent === mail && others.length === 0);
+    const isAlone = parent === null || (parent === enclosingMessage && others.length === 0);
     const change = isAlone
-      ? replaceContent(mail, parts.sealed)
+      ? replaceContent(enclosingMessage, parts.sealed)
       : replacePart(parent, file, [parts.sealed], settings);
     return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
@@ -224,16 +228,16 @@ function planReplacement(
   const result = { note, ...(staysAttached && { retained: message }) };
   const changes: Change[] = [];
   const body: Part[] = [];
-  if (isSame && isPlain && (parts.rich ?? parts.calendar) !== null) {
+  if (isSame && isPlain && (parts.html ?? parts.calendar) !== null) {
     const original: Part = () => octets.chunks(text.start, text.end);
     changes.push({
       start: text.start,
       end: text.end,
-      pieces: alternativePart([original, parts.rich, parts.calendar], settings)!,
+      pieces: alternativePart([original, parts.html, parts.calendar], settings)!,
     });
   } else {
     const tnefBody = alternativePart(
-      isSame ? [parts.calendar] : [parts.plain, parts.rich, parts.calendar],
+      isSame ? [parts.calendar] : [parts.plain, parts.html, parts.calendar],
       settings,
     );
     if (tnefBody !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: tnefBody });
@@ -243,7 +247,7 @@ function planReplacement(
   if (parent === null) {
     const content = mixedPart(newParts, settings);
     if (content === null) return leftUnchanged('it is empty');
-    return { changes: [replaceContent(mail, content)], ...result };
+    return { changes: [replaceContent(enclosingMessage, content)], ...result };
   }
   return { changes: [...changes, replacePart(parent, file, newParts, settings)], ...result };
 }
@@ -264,12 +268,12 @@ function retainedWinmailPart(octets: Octets, file: MimeEntity): Part {
 }
 
 /** Replaces the content of a message and keeps its header. */
-function replaceContent(mail: MimeEntity, content: Part): Change {
+function replaceContent(message: MimeEntity, content: Part): Change {
   const pieces = function* (): Generator<Uint8Array> {
-    yield messageFields(mail);
+    yield messageFields(message);
     yield* content();
   };
-  return { start: mail.start, end: mail.end, pieces };
+  return { start: message.start, end: message.end, pieces };
 }
 
 function replacePart(

@@ -27,11 +27,12 @@ interface Options {
   /** A match must begin where the automaton starts. */
   readonly isAnchored?: boolean;
   /** `^` and `$` also match at line breaks. */
-  readonly hasLines?: boolean;
+  readonly isMultiline?: boolean;
 }
 
 const SETS_MAX = 2000; // The cache is then cleared, which bounds memory and keeps time linear.
 const CHARACTERS_MAX = 1000; // Cached transitions per set; most texts have fewer than 100 distinct characters.
+const LINE_FEED = 0x0a;
 const WORD = /\w/iu;
 
 export function advance(automaton: Automaton, set: StateSet, code: number): StateSet {
@@ -40,11 +41,11 @@ export function advance(automaton: Automaton, set: StateSet, code: number): Stat
   );
 }
 
-export function createAutomaton(program: Program, { isAnchored, hasLines }: Options = {}): Automaton {
+export function createAutomaton(program: Program, { isAnchored, isMultiline }: Options = {}): Automaton {
   const cache = new Map<string, StateSet>();
   let starts: Partial<Record<CharacterClass, StateSet>> = {};
   const classify = (code: number): CharacterClass => {
-    if (code === END || (hasLines && code === 10)) return 'end';
+    if (code === END || (isMultiline && code === LINE_FEED)) return 'end';
     return WORD.test(String.fromCodePoint(code)) ? 'word' : 'other';
   };
   const internSet = (states: readonly number[], before: CharacterClass, hasMatch: boolean): StateSet => {
@@ -66,24 +67,25 @@ export function createAutomaton(program: Program, { isAnchored, hasLines }: Opti
   };
   return {
     start(previous) {
-      const side = classify(previous);
-      const set = starts[side] ?? internSet(isAnchored ? [program.start] : [], side, false);
-      starts[side] = set;
+      const characterClass = classify(previous);
+      const set =
+        starts[characterClass] ?? internSet(isAnchored ? [program.start] : [], characterClass, false);
+      starts[characterClass] = set;
       return set;
     },
     step(set, code) {
-      const side = classify(code);
+      const characterClass = classify(code);
       const from = isAnchored ? [...set.states] : [...set.states, program.start];
       const character = code === END ? null : String.fromCodePoint(code);
       const states = new Set<number>();
       let hasMatch = false;
-      for (const state of epsilonClosure(program, from, set.before, side)) {
-        if (state.kind === 'found') hasMatch = true;
+      for (const state of epsilonClosure(program, from, set.before, characterClass)) {
+        if (state.kind === 'accept') hasMatch = true;
         else if (character !== null && state.matches(character)) states.add(state.next);
       }
       const next = internSet(
         [...states].sort((a, b) => a - b),
-        side,
+        characterClass,
         hasMatch,
       );
       if (set.afterOther.size >= CHARACTERS_MAX) set.afterOther.clear();
@@ -94,7 +96,7 @@ export function createAutomaton(program: Program, { isAnchored, hasLines }: Opti
   };
 }
 
-type ReachedState = Extract<State, { kind: 'character' | 'found' }>;
+type ReachedState = Extract<State, { kind: 'character' | 'accept' }>;
 
 /** The states reachable without consuming a character. Empties `pending`. */
 function epsilonClosure(
@@ -109,8 +111,8 @@ function epsilonClosure(
     if (seen.has(index)) continue;
     seen.add(index);
     const state = states[index]!;
-    if (state.kind === 'both') pending.push(state.first, state.second);
-    else if (state.kind !== 'here') reached.push(state);
+    if (state.kind === 'split') pending.push(state.first, state.second);
+    else if (state.kind !== 'assertion') reached.push(state);
     else if (assertionHolds(state.assertion, before, after)) pending.push(state.next);
   }
   return reached;

@@ -10,12 +10,12 @@ export type Assertion = '^' | '$' | '\\b' | '\\B';
 /** `next` is the index of the following state. */
 export type State =
   | { readonly kind: 'character'; readonly matches: (character: string) => boolean; next: number }
-  /** A split: continues in both states. */
-  | { readonly kind: 'both'; first: number; second: number }
+  /** Continues in both states. */
+  | { readonly kind: 'split'; first: number; second: number }
   /** A zero-width assertion about the current position. */
-  | { readonly kind: 'here'; readonly assertion: Assertion; next: number }
+  | { readonly kind: 'assertion'; readonly assertion: Assertion; next: number }
   /** The accepting state. */
-  | { readonly kind: 'found' };
+  | { readonly kind: 'accept' };
 
 export interface Program {
   readonly states: readonly State[];
@@ -62,7 +62,7 @@ export function compileProgram(
       parts.push(parseSequence());
     }
     return (next) =>
-      parts.map((part) => part(next)).reduceRight((second, first) => add({ kind: 'both', first, second }));
+      parts.map((part) => part(next)).reduceRight((second, first) => add({ kind: 'split', first, second }));
   }
 
   function parseSequence(): Fragment {
@@ -86,7 +86,7 @@ export function compileProgram(
     if (atom === undefined) throw new UnsupportedExpression();
     if (Object.hasOwn(MIRRORED, atom)) {
       const assertion = direction === 'forward' ? (atom as Assertion) : MIRRORED[atom as Assertion];
-      return (next) => add({ kind: 'here', assertion, next });
+      return (next) => add({ kind: 'assertion', assertion, next });
     }
     const matches = characterMatcher(atom);
     return (next) => add({ kind: 'character', matches, next });
@@ -107,12 +107,12 @@ export function compileProgram(
     return (next) => {
       let entry = next;
       if (max === null) {
-        const loop = { kind: 'both' as const, first: next, second: next };
+        const loop = { kind: 'split' as const, first: next, second: next };
         entry = add(loop);
         loop.first = part(entry);
       }
       for (let n = min; n < (max ?? 0); n += 1)
-        entry = add({ kind: 'both', first: part(entry), second: next });
+        entry = add({ kind: 'split', first: part(entry), second: next });
       for (let n = 0; n < min; n += 1) entry = part(entry);
       return entry;
     };
@@ -121,7 +121,7 @@ export function compileProgram(
   try {
     const root = parseAlternation();
     if (at !== source.length) return null;
-    const start = root(add({ kind: 'found' }));
+    const start = root(add({ kind: 'accept' }));
     return { states, start };
   } catch (error) {
     if (error instanceof UnsupportedExpression) return null;

@@ -31,28 +31,32 @@ export const GOOGLE_STEPS = ['host', 'outgoing', 'incoming', 'gateway', 'relay']
 
 export interface GoogleStep {
   readonly id: (typeof GOOGLE_STEPS)[number];
-  /** The menu path. */
+  /** The menu path in the Admin console. */
   readonly place: string;
   readonly fields: readonly ConsoleField[];
 }
 
 const GMAIL = 'Apps › Google Workspace › Gmail';
 
-const choose = (label: string, value = 'on'): ConsoleField => ({ label, value, copies: false });
-const enter = (label: string, value: string): ConsoleField => ({ label, value, copies: true });
+const optionField = (label: string, value = 'on'): ConsoleField => ({ label, value, copies: false });
+const valueField = (label: string, value: string): ConsoleField => ({ label, value, copies: true });
 
 /** Google uses a secondary host when the primary fails. The loads of each kind must add up to 100. */
 export function googleHostFields([primary = '', ...others]: readonly string[]): ConsoleField[] {
   if (others.length === 0)
-    return [choose('Specify email server', 'Single host'), enter('Host name', primary), enter('Port', '25')];
+    return [
+      optionField('Specify email server', 'Single host'),
+      valueField('Host name', primary),
+      valueField('Port', '25'),
+    ];
   const fields = (kind: string, host: string, load: number): ConsoleField[] => [
-    enter(`${kind} host name`, host),
-    enter(`${kind} port`, '25'),
-    enter(`${kind} load %`, String(load)),
+    valueField(`${kind} host name`, host),
+    valueField(`${kind} port`, '25'),
+    valueField(`${kind} load %`, String(load)),
   ];
   const loadShare = (i: number): number => Math.floor((100 + i) / others.length);
   return [
-    choose('Specify email server', 'Multiple hosts'),
+    optionField('Specify email server', 'Multiple hosts'),
     ...fields('Primary', primary, 100),
     ...others.flatMap((host, i) => fields('Secondary', host, loadShare(i))),
   ];
@@ -65,18 +69,18 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
     id,
     place: `${GMAIL} › Compliance › Content compliance`,
     fields: [
-      enter('Content compliance', `${host} ${id}`),
-      choose('Email messages to affect', messages),
-      choose('Expressions', 'If ALL of the following match the message'),
-      choose('Advanced content match', 'Full headers, Not contains text'),
-      enter('Content', tokens[id]),
-      choose('Advanced content match', 'Subject, Contains text'),
-      enter('Content', testKeyword(setup)),
-      choose('If the above expressions match', 'Modify message'),
-      enter('Add custom headers: header', header),
-      enter('Add custom headers: value', tokens.proof),
-      choose('Change route', host),
-      choose('Show options: Account types to affect', 'Users, Groups and Unrecognized / Catch-all'),
+      valueField('Content compliance', `${host} ${id}`),
+      optionField('Email messages to affect', messages),
+      optionField('Expressions', 'If ALL of the following match the message'),
+      optionField('Advanced content match', 'Full headers, Not contains text'),
+      valueField('Content', tokens[id]),
+      optionField('Advanced content match', 'Subject, Contains text'),
+      valueField('Content', testKeyword(setup)),
+      optionField('If the above expressions match', 'Modify message'),
+      valueField('Add custom headers: header', header),
+      valueField('Add custom headers: value', tokens.proof),
+      optionField('Change route', host),
+      optionField('Show options: Account types to affect', 'Users, Groups and Unrecognized / Catch-all'),
     ],
   });
   const steps: GoogleStep[] = [
@@ -84,11 +88,11 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       id: 'host',
       place: `${GMAIL} › Hosts › Add route`,
       fields: [
-        enter('Name', host),
+        valueField('Name', host),
         ...googleHostFields(gatewayHosts),
-        choose('Require mail to be transmitted via a secure (TLS) connection'),
-        choose('Require CA signed certificate'),
-        choose('Validate certificate hostname'),
+        optionField('Require mail to be transmitted via a secure (TLS) connection'),
+        optionField('Require CA signed certificate'),
+        optionField('Validate certificate hostname'),
       ],
     },
     rule('outgoing', 'Outbound', CLOUD_HEADERS.fromInside),
@@ -97,13 +101,13 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       id: 'gateway',
       place: `${GMAIL} › Spam, Phishing and Malware › Inbound gateway`,
       fields: [
-        choose('Gateway IPs', `the public addresses of ${gatewayHosts.join(', ')}`),
-        choose('Automatically detect external IP'),
-        choose(
+        optionField('Gateway IPs', `the public addresses of ${gatewayHosts.join(', ')}`),
+        optionField('Automatically detect external IP'),
+        optionField(
           'Reject all mail not from gateway IPs',
           onlyFromGateway ? 'on, when the tests have passed' : 'off',
         ),
-        choose('Require TLS for connections from the email gateways listed above'),
+        optionField('Require TLS for connections from the email gateways listed above'),
       ],
     },
     {
@@ -111,13 +115,13 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       place: `${GMAIL} › Routing › SMTP relay service`,
       fields: [
         // Delivery reports have no sender, and forwarded messages have an external one.
-        choose('Allowed senders', 'Any addresses'),
-        choose(
+        optionField('Allowed senders', 'Any addresses'),
+        optionField(
           'Only accept mail from the specified IP addresses',
           `the public addresses of ${gatewayHosts.join(', ')}`,
         ),
-        choose('Require SMTP Authentication'),
-        choose('Require TLS encryption'),
+        optionField('Require SMTP Authentication'),
+        optionField('Require TLS encryption'),
       ],
     },
   ];

@@ -59,8 +59,8 @@ export type CloudServerCommand = Timed<
       words: Readonly<Record<TokenUse, CloudToken>>;
     }
   | { type: 'ChangeCloudServer'; settings: CloudSettings }
-  | { type: 'ChangeCloudWord'; use: TokenUse; word: CloudToken }
-  | { type: 'DropOldCloudWord'; use: TokenUse }
+  | { type: 'RotateCloudToken'; use: TokenUse; word: CloudToken }
+  | { type: 'DropOldCloudToken'; use: TokenUse }
   | { type: 'SetCloudCertificate'; certificate: CloudCertificate }
   | { type: 'PassCloudTest'; test: CloudTest }
   | { type: 'SwitchCloudReturn'; on: boolean }
@@ -83,7 +83,7 @@ export type CloudServerRefusal =
 
 export interface KnownCloudServer {
   /** The server exists and has not been removed. */
-  readonly status: 'here';
+  readonly status: 'active';
   readonly settings: CloudSettings;
   /** The secret tokens. */
   readonly words: Readonly<Partial<Record<TokenUse, CloudTokenVersions>>>;
@@ -104,7 +104,7 @@ export const cloudServerDecider: Decider<
   CloudServer,
   CloudServerRefusal
 > = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     CloudServerSet: 1,
     CloudWordSet: 1,
@@ -118,7 +118,7 @@ export const cloudServerDecider: Decider<
   decide(command, state) {
     const { at } = command;
     if (command.type === 'AddCloudServer') {
-      if (state.status === 'here') return refuse('already-there');
+      if (state.status === 'active') return refuse('already-there');
       const settings = cloudSettingsSchema.safeParse(command.settings);
       if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
       const tokenEvents = TOKEN_USES.map(
@@ -134,7 +134,7 @@ export const cloudServerDecider: Decider<
         ...tokenEvents,
       );
     }
-    if (state.status !== 'here') return refuse('unknown');
+    if (state.status !== 'active') return refuse('unknown');
     switch (command.type) {
       case 'ChangeCloudServer': {
         const parsed = cloudSettingsSchema.safeParse(command.settings);
@@ -145,13 +145,13 @@ export const cloudServerDecider: Decider<
         const problem = state.returns ? findReturnBlocker({ ...state, settings }) : null;
         return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
       }
-      case 'ChangeCloudWord': {
+      case 'RotateCloudToken': {
         const { use } = command;
         // A third token would invalidate one that the cloud rules may still use.
         if (state.words[use]?.before) return refuse('old-word-counts');
         return accept({ type: 'CloudWordSet', use, word: pickTokenFields(command.word), at });
       }
-      case 'DropOldCloudWord':
+      case 'DropOldCloudToken':
         return state.words[command.use]?.before
           ? accept({ type: 'OldCloudWordDropped', use: command.use, at })
           : accept();
@@ -184,14 +184,14 @@ export const cloudServerDecider: Decider<
     if (event.type === 'CloudServerRemoved') return { status: 'removed' };
     if (event.type === 'CloudServerSet') {
       const settings = cloudSettingsSchema.parse(event.settings);
-      if (state.status !== 'here') return { ...INITIAL_STATE, settings };
+      if (state.status !== 'active') return { ...INITIAL_STATE, settings };
       const isSameRoute = routeKey(settings) === routeKey(state.settings);
       return { ...state, settings, passed: isSameRoute ? state.passed : {} };
     }
-    if (state.status !== 'here') return state;
+    if (state.status !== 'active') return state;
     switch (event.type) {
       case 'CloudWordSet': {
-        const versions = { now: event.word, before: state.words[event.use]?.now ?? null };
+        const versions = { current: event.word, previous: state.words[event.use]?.now ?? null };
         return { ...state, words: { ...state.words, [event.use]: versions } };
       }
       case 'OldCloudWordDropped': {
@@ -231,7 +231,7 @@ export function findReturnBlocker({
 const pickTokenFields = ({ digest, sealed }: CloudToken): CloudToken => ({ digest, sealed });
 
 const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
-  status: 'here',
+  status: 'active',
   words: {},
   certificate: null,
   passed: {},

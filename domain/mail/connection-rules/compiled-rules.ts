@@ -108,7 +108,7 @@ export interface ExplainedStep {
 export interface ExplainedConnection {
   /** Only the first step if the connection itself is rejected. */
   readonly steps: readonly ExplainedStep[];
-  /** The DNS checks that would run, and the action taken if one fails. */
+  /** The DNS checks that would run, and the action (`then`) taken if one fails. `later` defers. */
   readonly dns: readonly { readonly check: DnsCheck; readonly then: 'later' | 'refuse' }[];
 }
 

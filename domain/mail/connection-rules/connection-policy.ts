@@ -40,7 +40,7 @@ export const connectionPolicyDecider: Decider<
   ConnectionPolicy,
   'list-changed'
 > = {
-  zero: { rules: [], limits: {}, version: 0 },
+  initialState: { rules: [], limits: {}, version: 0 },
   schemas: { ConnectionRulesSet: 1, ReceiveLimitsSet: 1 },
 
   decide(command, policy) {

@@ -70,7 +70,7 @@ export type DeviceRefusal =
 
 export interface KnownDevice {
   /** The device exists and has not been removed. */
-  readonly status: 'here';
+  readonly status: 'active';
   readonly settings: DeviceSettings;
   /** At most two, newest first. */
   readonly passwords: readonly DevicePassword[];
@@ -90,7 +90,7 @@ const CERTIFICATES_MAX = 20;
 const OVERLAP_MS_MAX = 90 * DAY_MS;
 
 export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     DeviceSet: 1,
     DevicePasswordSet: 1,
@@ -104,11 +104,11 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
   decide(command, device) {
     const { at } = command;
     if (command.type === 'AddDevice') {
-      if (device.status === 'here') return refuse('already-exists');
+      if (device.status === 'active') return refuse('already-exists');
       if (!NAME.test(command.name)) return refuse('malformed-name');
       return decideSettings(command.settings, null, at);
     }
-    if (device.status !== 'here') return refuse('unknown');
+    if (device.status !== 'active') return refuse('unknown');
     switch (command.type) {
       case 'ChangeDevice':
         return decideSettings(command.settings, device.settings, at);
@@ -146,10 +146,10 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     if (event.type === 'DeviceRemoved') return { status: 'removed' };
     if (event.type === 'DeviceSet') {
       const settings = deviceSettingsSchema.parse(event.settings);
-      if (device.status === 'here') return { ...device, settings };
-      return { status: 'here', settings, passwords: [], certificates: [], isOn: true };
+      if (device.status === 'active') return { ...device, settings };
+      return { status: 'active', settings, passwords: [], certificates: [], isOn: true };
     }
-    if (device.status !== 'here') return device;
+    if (device.status !== 'active') return device;
     switch (event.type) {
       case 'DevicePasswordSet': {
         const { verifier, oldUntilMs, at } = event;

@@ -117,7 +117,7 @@ function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
 
 const XML = /^(?:text|application)\/xml$/;
 
-/** A part of a message is disarmed when it is decrypted, and again with the whole message. */
+/** Whether the part is already disarmed, as happens when it was decrypted separately. */
 const isDisarmed = (
   { contentType, header, encoding }: MimeEntity,
   original: Uint8Array,

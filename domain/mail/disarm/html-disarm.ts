@@ -38,7 +38,7 @@ export function disarmHtml(html: string, imageIds: ImageIds = new Map()): string
   const writer = new Writer(styles, imageIds);
   for (const token of tokenizeHtml(html)) {
     if (token.kind === 'text') writer.text(token.text);
-    else if (token.kind === 'sheet') styles.addSheet(token.text);
+    else if (token.kind === 'stylesheet') styles.addSheet(token.text);
     else if (token.kind === 'open') writer.open(token.name, parseHtmlAttributes(token.attributes));
     else if (token.kind === 'close') writer.close(token.name);
   }

@@ -53,7 +53,7 @@ export type DomainDkim = readonly DkimKeys[];
 const SELECTOR = /^[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?$/;
 
 export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusal> = {
-  zero: [],
+  initialState: [],
   schemas: { DkimKeysMade: 1, DkimSigningBegun: 1, DkimSigningStopped: 1, DkimKeysRevoked: 1 },
 
   decide(command, keySets) {

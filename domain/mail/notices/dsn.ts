@@ -24,7 +24,7 @@ import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { noticeBody } from '#domain/partners/notices/notice-body.ts';
+import { buildNoticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead } from '#domain/partners/notices/notice-content.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
@@ -65,13 +65,13 @@ interface DsnInput {
   /** The full message, to be returned in place of its header (RFC 3461 §4.3). */
   readonly content?: Uint8Array | undefined;
   /** The message was decrypted here, so even its header fields may be confidential. */
-  readonly opened?: boolean;
+  readonly wasDecrypted?: boolean;
   /** The report contains one text per language; the first language is used for the subject. */
   readonly languages?: readonly Language[];
   /** Defaults to a neutral one. */
   readonly letterhead?: Letterhead | undefined;
   /** An external sender may be forged, so the report stays small: it has no logo. */
-  readonly toOutside?: boolean;
+  readonly isExternalSender?: boolean;
   /** The custom texts of the sender's mail domain, if any. */
   readonly customText?: Partial<Record<Language, NoticeText>> | undefined;
 }
@@ -81,7 +81,7 @@ export function buildDsn(input: DsnInput): Uint8Array[] {
   const languages = input.languages ?? reportLanguages(undefined);
   const encoding = input.content && detectTransferEncoding(input.content);
   const from = `MAILER-DAEMON@${input.fromDomain ?? input.reportingMta}`;
-  const { subject, entity } = humanReadablePart(input, from, languages, Boolean(encoding));
+  const { subject, toEntity } = humanReadablePart(input, from, languages, Boolean(encoding));
   const fields: Uint8Array[] = [
     structuredField('Date', formatHeaderDate(input.nowMs)),
     structuredField('From', `Mail Delivery System <${from}>`),
@@ -92,7 +92,7 @@ export function buildDsn(input: DsnInput): Uint8Array[] {
     ...referenceFields(input.original),
     structuredField('MIME-Version', '1.0'),
   ];
-  const parts = [entity(), statusPart(input)];
+  const parts = [toEntity(), statusPart(input)];
   if (input.content && encoding) {
     // RFC 2045 §6.4: an enclosing entity declares the widest encoding of its parts.
     const declared = encoding === '8bit' ? [structuredField('Content-Transfer-Encoding', encoding)] : [];
@@ -102,7 +102,7 @@ export function buildDsn(input: DsnInput): Uint8Array[] {
         input.content,
       ]),
     );
-  } else if (input.original !== null) parts.push(originalPart(input.original, input.opened === true));
+  } else if (input.original !== null) parts.push(originalPart(input.original, input.wasDecrypted === true));
   const type = 'multipart/report; report-type=delivery-status';
   return [...multipart(Buffer.concat(fields), type, input.boundary, parts)];
 }
@@ -117,8 +117,8 @@ function detectTransferEncoding(content: Uint8Array): '7bit' | '8bit' | null {
 const SUBJECT_CHARACTERS_MAX = 200;
 
 /** Empty if the report must not disclose the subject. */
-const quotableSubject = ({ original, opened }: DsnInput): string =>
-  original === null || opened ? '' : toSingleLine(decodeSubject(original), SUBJECT_CHARACTERS_MAX);
+const quotableSubject = ({ original, wasDecrypted }: DsnInput): string =>
+  original === null || wasDecrypted ? '' : toSingleLine(decodeSubject(original), SUBJECT_CHARACTERS_MAX);
 
 /** RFC 5322 §3.6.4. Returns no fields if the Message-ID is missing or unusual. */
 export function referenceFields(original: Header | null): Uint8Array[] {
@@ -133,7 +133,7 @@ function humanReadablePart(
   from: string,
   languages: readonly Language[],
   hasContent: boolean,
-): ReturnType<typeof noticeBody> {
+): ReturnType<typeof buildNoticeBody> {
   const { kind, sender: to, fromDomain = input.reportingMta } = input;
   const [language = 'en'] = languages;
   // Many clients do not show the quoted fields, and a sender may have sent several messages.
@@ -152,9 +152,9 @@ function humanReadablePart(
     text: texts.map(({ text }) => text).join('\n\n--\n\n'),
   };
   const letterhead = input.letterhead ?? buildLetterhead(EMPTY_TEMPLATE, undefined, fromDomain, language);
-  return noticeBody(
+  return buildNoticeBody(
     { kind, language, content, from, to },
-    input.toOutside ? { ...letterhead, logo: null } : letterhead,
+    input.isExternalSender ? { ...letterhead, logo: null } : letterhead,
   );
 }
 

@@ -9,7 +9,7 @@ import {
   uploadLinksNotice,
 } from '#domain/partners/contact/notices.ts';
 import { accessNotice } from '#domain/partners/notices/access-notice.ts';
-import { alertText } from '#domain/partners/notices/alert.ts';
+import { buildAlertText } from '#domain/partners/notices/alert.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import type { Notice, NoticeContent } from '#domain/partners/notices/notice-content.ts';
@@ -31,10 +31,10 @@ import {
   twoFactorRemovedNotice,
 } from '#domain/partners/webmail/notices.ts';
 import { receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import { passwordIssuedNotice, passwordRequestNotice } from '#domain/partners/webmail/sign-in-notices.ts';
 import { bodyNotice } from '../status/body-notice.ts';
-import { statusReport } from '../status/status.ts';
+import { formatStatusReport } from '../status/status.ts';
 import { NO_PROTECTION, type Verdict } from '../structure/verdict.ts';
 import { reportText } from './dsn.ts';
 import { type ReportKind, translations } from './report-texts.ts';
@@ -87,11 +87,11 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
     });
   return {
     acknowledge: () =>
-      senderNotice({
+      buildSenderNotice({
         language,
         subject,
         customText,
-        stated: null,
+        subjectPasswordProblem: null,
         writtenAt: formatZonedTime(nowMs, language, timeZone),
         recipients: [
           { address: RECIPIENT, outcome: { kind: 'smime', isSigned: true } },
@@ -99,7 +99,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
         ],
       }),
     alert: () =>
-      alertText({
+      buildAlertText({
         language,
         timeZone,
         customText,
@@ -114,7 +114,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
     relayed: () => report('relayed', '2.0.0'),
     body() {
       const header = parseHeader(new Uint8Array(0), 0);
-      const status = header ? statusReport(VERDICT, header, [], language) : '';
+      const status = header ? formatStatusReport(VERDICT, header, [], language) : '';
       return { subject: '', text: bodyNotice(status, language, customText) };
     },
     newMessage: () => newMessageNotice(language, { ...facts, password }),
@@ -136,7 +136,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
     uploadLinks: () =>
       uploadLinksNotice(language, {
         subject,
-        areAdded: true,
+        linksWereAdded: true,
         date: formatZonedTime(untilMs, language, timeZone),
         links: [{ issuedTo: RECIPIENT, url, revokeUrl: url }],
       }),
@@ -170,7 +170,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
         '\n\n',
       ),
     }),
-    accessChanged: () => accessNotice(language, { to: user, what: 'keyExported' }),
+    accessChanged: () => accessNotice(language, { to: user, kind: 'keyExported' }),
     adminReport: () => ({
       subject: t('quarantineDigest.subject', { count: 1 }),
       text: `${t('quarantineDigest.kinds.rule')}\n  ${user} → ${RECIPIENT}\n\n${t('quarantineDigest.action')}`,

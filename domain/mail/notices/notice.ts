@@ -19,7 +19,7 @@ import {
 } from '#domain/formats/mime/header.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { noticeBody } from '#domain/partners/notices/notice-body.ts';
+import { buildNoticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { referenceFields } from './dsn.ts';
@@ -45,7 +45,7 @@ export interface NoticeInput extends Notice {
 
 /** Throws `HeaderFieldRefused` when a field holds a line break or a control character. */
 export function buildNotice(input: NoticeInput): Uint8Array[] {
-  const { subject, entity } = noticeBody(input, input.letterhead);
+  const { subject, toEntity } = buildNoticeBody(input, input.letterhead);
   const mailbox = (field: string, address: string, name: string | undefined): Uint8Array =>
     name === undefined ? addressField(field, address) : namedAddressField(field, name, address);
   const fields = Buffer.concat([
@@ -59,14 +59,14 @@ export function buildNotice(input: NoticeInput): Uint8Array[] {
     ...(input.mark === undefined ? [] : [structuredField(NOTICE_HEADER, input.mark)]),
     structuredField('MIME-Version', '1.0'),
   ]);
-  if (!input.csv) return [...entity(fields)];
+  if (!input.csv) return [...toEntity(fields)];
   const fileFields = Buffer.concat([
     structuredField('Content-Type', 'text/csv; charset=utf-8'),
     structuredField('Content-Disposition', `attachment; filename="${input.csv.name}"`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
   const file = entityChunks(fileFields, encodeBase64([utf8Bytes(input.csv.text)]));
-  return [...multipart(fields, 'multipart/mixed', BOUNDARY, [entity(), file])];
+  return [...multipart(fields, 'multipart/mixed', BOUNDARY, [toEntity(), file])];
 }
 
 /** Whether an automatic reply is allowed (RFC 3834 §2): not to automatic messages, list mail or bounces. */

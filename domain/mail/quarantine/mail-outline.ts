@@ -62,12 +62,12 @@ export function buildOutline(octets: Octets, root: MimeEntity): MailOutline {
       value: displayText(decodeEncodedWords(value), VALUE_CHARACTERS_MAX),
     }));
   const parts: OutlinePart[] = [];
-  const isCut = !collect(octets, root, 0, parts);
+  const isCut = !collectParts(octets, root, 0, parts);
   return { fields, parts, isCut };
 }
 
 /** Returns false if the list was truncated. */
-function collect(octets: Octets, entity: MimeEntity, depth: number, parts: OutlinePart[]): boolean {
+function collectParts(octets: Octets, entity: MimeEntity, depth: number, parts: OutlinePart[]): boolean {
   if (parts.length >= LISTED_PARTS_MAX) return false;
   parts.push({
     depth,
@@ -76,7 +76,7 @@ function collect(octets: Octets, entity: MimeEntity, depth: number, parts: Outli
     name: displayText(getFileName(entity), NAME_CHARACTERS_MAX),
     protection: describeProtection(octets, entity),
   });
-  return entity.children.every((child) => collect(octets, child, depth + 1, parts));
+  return entity.children.every((child) => collectParts(octets, child, depth + 1, parts));
 }
 
 function describeProtection(octets: Octets, entity: MimeEntity): OutlinePart['protection'] {

@@ -30,7 +30,7 @@ export type QuarantineDigestCommand = Timed<
   /** `setAt` is the local time of the change. Null `settings` disable the digest. */
   | { type: 'SetHeldDigest'; settings: DigestSettings | null; setAt: WallTime }
   /** Records that the digest for `day` is being sent. `mails` counts the quarantined messages. */
-  | { type: 'TellHeld'; day: string; mails: number }
+  | { type: 'RecordDigestSent'; day: string; mails: number }
 >;
 
 export type QuarantineDigestEvent = Timed<
@@ -50,11 +50,11 @@ export const quarantineDigestDecider: Decider<
   QuarantineDigestState,
   'malformed'
 > = {
-  zero: { settings: null, day: '' },
+  initialState: { settings: null, day: '' },
   schemas: { HeldDigestSet: 1, HeldDigestSent: 1 },
 
   decide(command, state) {
-    if (command.type === 'TellHeld') {
+    if (command.type === 'RecordDigestSent') {
       const { day, mails, at } = command;
       if (state.settings === null || day <= state.day) return accept();
       return accept({ type: 'HeldDigestSent', day, mails, at });

@@ -20,7 +20,7 @@ import { type HeaderEdit, replaceField } from '../headers/rewrite.ts';
 import type { TimeStampReport, Verdict } from '../structure/verdict.ts';
 import { type Conversions, conversionNotices, conversionTokens } from './conversions.ts';
 import { type StatusTexts, statusTexts } from './status-texts.ts';
-import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
+import { formatSubjectTag, type SignaturePhrase } from './subject-tags.ts';
 
 interface StatusInput {
   /** The message as it will be sent, with forgeries removed. */
@@ -38,7 +38,7 @@ interface StatusInput {
 }
 
 /** The edits that add the status. Empty if the message was not protected and nothing was removed from it. */
-export async function statusEdits(input: StatusInput): Promise<HeaderEdit[]> {
+export async function buildStatusEdits(input: StatusInput): Promise<HeaderEdit[]> {
   const { entity, verdict, removedKeyFiles = [], conversions = {} } = input;
   const language = input.language ?? 'en';
   const converted = conversionTokens(conversions);
@@ -46,13 +46,13 @@ export async function statusEdits(input: StatusInput): Promise<HeaderEdit[]> {
     statusToken(verdict) ?? (removedKeyFiles.length + converted.length > 0 ? 'not-protected' : null);
   if (token === null) return [];
   const line = [
-    statusLine(token, verdict, input.spoolId),
+    formatStatusLine(token, verdict, input.spoolId),
     ...removedKeyFiles.map((name) => `taken-out=${asToken(name)}`),
     ...converted.map((conversion) => `converted=${conversion}`),
   ].join('; ');
-  const protection = statusReport(verdict, entity.header, removedKeyFiles, language);
+  const protection = formatStatusReport(verdict, entity.header, removedKeyFiles, language);
   const report = collapseWhitespace([protection, ...conversionNotices(conversions, language)].join(' '));
-  const mac = Buffer.from(await input.mac(macInput(line, report, entity.header))).toString('base64');
+  const mac = Buffer.from(await input.mac(buildMacInput(line, report, entity.header))).toString('base64');
   const edits: HeaderEdit[] = [
     { kind: 'append', bytes: structuredField('X-Sealgate-Status', `${line}; mac=${mac}`) },
     { kind: 'append', bytes: textField('X-Sealgate-Report', report) },
@@ -64,7 +64,7 @@ export async function statusEdits(input: StatusInput): Promise<HeaderEdit[]> {
 }
 
 /** The human-readable report. Empty if the message was not protected and nothing was removed from it. */
-export function statusReport(
+export function formatStatusReport(
   verdict: Verdict,
   header: Header,
   removedKeyFiles: readonly string[],
@@ -74,7 +74,9 @@ export function statusReport(
     removedKeyFiles.length > 0
       ? `${statusTexts(language)('report.takenOut')} ${removedKeyFiles.join(', ')}.`
       : '';
-  return collapseWhitespace(sanitizeLine(`${statusText(verdict, header, language)} ${removedFilesText}`));
+  return collapseWhitespace(
+    sanitizeLine(`${formatStatusText(verdict, header, language)} ${removedFilesText}`),
+  );
 }
 
 /** A gateway's signature is not reported as `verified`, which means that the sender signed. */
@@ -103,10 +105,10 @@ function chooseSubjectTag(verdict: Verdict, language: Language, tagSubject: bool
   if (tagSubject === false || (tagSubject === 'problems' && !hasProblem)) return '';
   const undecrypted = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
   const decrypted = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
-  return subjectTag(
+  return formatSubjectTag(
     language,
     encryption === 'not-opened' ? undecrypted : decrypted,
-    signaturePhrase(verdict),
+    chooseSignaturePhrase(verdict),
   );
 }
 
@@ -117,9 +119,10 @@ function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
 }
 
 /** Whether the signature is reported as NOT valid, rather than as unconfirmed or partial. */
-export const hasInvalidSignature = (verdict: Verdict): boolean => signaturePhrase(verdict) === 'notVerified';
+export const hasInvalidSignature = (verdict: Verdict): boolean =>
+  chooseSignaturePhrase(verdict) === 'notVerified';
 
-function signaturePhrase(verdict: Verdict): SignaturePhrase | null {
+function chooseSignaturePhrase(verdict: Verdict): SignaturePhrase | null {
   const { signature, encryption, problem, onBehalf, unconfirmed } = verdict;
   if (signature === 'none') return null;
   if (signature !== 'not-verified' && encryption === 'not-opened') return null;
@@ -134,7 +137,7 @@ function signaturePhrase(verdict: Verdict): SignaturePhrase | null {
 }
 
 /** The machine-readable status: ASCII, with nothing from the message but the signer's address and fingerprint. */
-function statusLine(token: string, verdict: Verdict, spoolId: string): string {
+function formatStatusLine(token: string, verdict: Verdict, spoolId: string): string {
   const parts = [`v=1; id=${asToken(spoolId)}; status=${token}`];
   parts.push(`signature=${verdict.signature}; encryption=${verdict.encryption}`);
   if (verdict.problem !== null) parts.push(`problem=${verdict.problem}`);
@@ -170,7 +173,7 @@ const asToken = (text: string): string =>
       Buffer.from(unsafe).toString('hex').toUpperCase().replace(/../g, '%$&'),
     );
 
-function macInput(line: string, report: string, { fields }: Header): Uint8Array {
+function buildMacInput(line: string, report: string, { fields }: Header): Uint8Array {
   const coveredFields = fields.filter((field) => /^(?:message-id|from|date)$/.test(field.key));
   const fieldLines = coveredFields.map((field) => `${field.key}:${field.value}`);
   const lines = ['sealgate-status 1', line, ...fieldLines, `report:${report}`];
@@ -179,7 +182,7 @@ function macInput(line: string, report: string, { fields }: Header): Uint8Array 
 
 /**
  * Whether a gateway with the same key added the status to this very message, as when a content scanner hands a message
- * back. `mac` is the same as for `statusEdits`.
+ * back. `mac` is the same as for `buildStatusEdits`.
  */
 export async function hasGatewayStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
   const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
@@ -190,7 +193,7 @@ export async function hasGatewayStatus(header: Header, mac: StatusInput['mac']):
     /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(collapseWhitespace(status[0]!.value)) ?? [];
   if (line === undefined || receivedMac === undefined) return false;
   const text = collapseWhitespace(decodeEncodedWords(report[0]!.value));
-  return Buffer.from(receivedMac, 'base64').equals(await mac(macInput(line, text, header)));
+  return Buffer.from(receivedMac, 'base64').equals(await mac(buildMacInput(line, text, header)));
 }
 
 /** Relays may refold header fields. */
@@ -210,13 +213,13 @@ function weakAlgorithms(verdict: Verdict): string[] {
 }
 
 /** One human-readable paragraph; empty for an unprotected message. */
-function statusText(verdict: Verdict, header: Header, language: Language): string {
+function formatStatusText(verdict: Verdict, header: Header, language: Language): string {
   const t = statusTexts(language);
   const { writtenIn } = verdict;
   if (writtenIn)
     return sanitizeLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
   const sentences = [...encryptionTexts(verdict, t), ...signatureTexts(verdict, header, t)];
-  if (verdict.timeStamp && mentionsTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
+  if (verdict.timeStamp && shouldReportTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
   const revokedAtMs = verdict.signer?.revokedLaterAtMs;
   if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: formatUtcTime(revokedAtMs) }));
   for (const kind of ['encrypted', 'signed'] as const) {
@@ -281,7 +284,7 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
 }
 
 /** The signing time is irrelevant if the signature is invalid for some reason other than expiry. */
-const mentionsTime = ({ problem, timeStamp }: Verdict): boolean =>
+const shouldReportTime = ({ problem, timeStamp }: Verdict): boolean =>
   problem === null || problem === 'expired' || timeStamp?.outcome !== 'valid';
 
 /** A language-neutral format: `2030-01-15 09:30 UTC`. */

@@ -25,7 +25,7 @@ type EncryptionPhrase = (typeof ENCRYPTION_PHRASES)[number];
 export type SignaturePhrase = (typeof SIGNATURE_PHRASES)[number];
 
 /** Empty if there is nothing to report. */
-export function subjectTag(
+export function formatSubjectTag(
   language: Language,
   encryption: EncryptionPhrase | null,
   signature: SignaturePhrase | null,
@@ -46,7 +46,7 @@ export const SUBJECT_TAGS: Record<Language, readonly string[]> = {
 function listTags(language: Language): string[] {
   return [null, ...ENCRYPTION_PHRASES]
     .flatMap((encryption) =>
-      [null, ...SIGNATURE_PHRASES].map((signature) => subjectTag(language, encryption, signature)),
+      [null, ...SIGNATURE_PHRASES].map((signature) => formatSubjectTag(language, encryption, signature)),
     )
     .filter((tag) => tag !== '');
 }
@@ -60,7 +60,7 @@ const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).fla
 const ENCRYPTED_TAGS: ReadonlySet<string> = new Set(
   LANGUAGES.flatMap((language) =>
     [null, ...SIGNATURE_PHRASES].map((signature) =>
-      normalizeTag(subjectTag(language, 'encrypted', signature)),
+      normalizeTag(formatSubjectTag(language, 'encrypted', signature)),
     ),
   ),
 );

@@ -1,10 +1,10 @@
 /** Reads a binary format from a stream of chunks in one pass, without buffering skipped bytes. */
 
 /** The content does not have the structure that its reader expects. */
-class UnexpectedContent extends Error {}
+class UnexpectedContentError extends Error {}
 
 export function expectContent(isAsExpected: boolean): asserts isAsExpected {
-  if (!isAsExpected) throw new UnexpectedContent();
+  if (!isAsExpected) throw new UnexpectedContentError();
 }
 
 /** Returns null if `read` finds unexpected content. */
@@ -12,7 +12,7 @@ export function tryParse<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof UnexpectedContent) return null;
+    if (error instanceof UnexpectedContentError) return null;
     throw error;
   }
 }
@@ -22,7 +22,7 @@ export class ByteReader {
   position = 0;
   readonly #chunks: Iterator<Uint8Array>;
   #chunk: Uint8Array = new Uint8Array(0);
-  #at = 0;
+  #chunkOffset = 0;
 
   constructor(chunks: Iterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.iterator]();
@@ -30,27 +30,27 @@ export class ByteReader {
 
   /** The next byte without consuming it; null at the end. */
   peek(): number | null {
-    while (this.#at >= this.#chunk.length) {
+    while (this.#chunkOffset >= this.#chunk.length) {
       const next = this.#chunks.next();
       if (next.done) return null;
       this.#chunk = next.value;
-      this.#at = 0;
+      this.#chunkOffset = 0;
     }
-    return this.#chunk[this.#at] ?? null;
+    return this.#chunk[this.#chunkOffset] ?? null;
   }
 
-  byte(): number {
+  readByte(): number {
     const byte = this.peek();
     expectContent(byte !== null);
-    this.#at += 1;
+    this.#chunkOffset += 1;
     this.position += 1;
     return byte;
   }
 
   /** An unsigned big-endian integer. */
-  integer(sizeBytes: number): number {
+  readInteger(sizeBytes: number): number {
     let value = 0;
-    for (let i = 0; i < sizeBytes; i += 1) value = value * 256 + this.byte();
+    for (let i = 0; i < sizeBytes; i += 1) value = value * 256 + this.readByte();
     return value;
   }
 
@@ -59,9 +59,9 @@ export class ByteReader {
     const end = this.position + sizeBytes;
     while (this.position < end) {
       expectContent(this.peek() !== null);
-      const count = Math.min(end - this.position, this.#chunk.length - this.#at);
-      onChunk?.(this.#chunk.subarray(this.#at, this.#at + count));
-      this.#at += count;
+      const count = Math.min(end - this.position, this.#chunk.length - this.#chunkOffset);
+      onChunk?.(this.#chunk.subarray(this.#chunkOffset, this.#chunkOffset + count));
+      this.#chunkOffset += count;
       this.position += count;
     }
   }
@@ -69,7 +69,7 @@ export class ByteReader {
   /** Only zero padding and line endings may follow. */
   expectEnd(): void {
     while (this.peek() !== null) {
-      const byte = this.byte();
+      const byte = this.readByte();
       expectContent(byte === 0 || byte === 0x0d || byte === 0x0a);
     }
   }

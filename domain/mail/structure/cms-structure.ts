@@ -39,7 +39,7 @@ export function isEnvelopedCms(chunks: Iterable<Uint8Array>): boolean {
 }
 
 /** The content of one complete SignedData, in memory; null for anything else, including a detached signature. */
-export function signedCmsContent(chunks: Iterable<Uint8Array>): Uint8Array | null {
+export function extractSignedCmsContent(chunks: Iterable<Uint8Array>): Uint8Array | null {
   return tryParse(() => {
     const reader = new ByteReader(chunks);
     const enclosing = enterContent(reader, [SIGNED_DATA]);
@@ -75,15 +75,16 @@ function enterContent(reader: ByteReader, types: readonly string[]): Element[] {
 }
 
 function readElementHeader(reader: ByteReader, expectedTag?: number): Element {
-  const tag = reader.byte();
-  expectContent(tag === (expectedTag ?? tag));
-  const first = reader.byte();
+  const tag = reader.readByte();
+  expectContent(expectedTag === undefined || tag === expectedTag);
+  const first = reader.readByte();
   if (first === 0x80) {
     expectContent((tag & CONSTRUCTED) !== 0);
     return { tag, end: null };
   }
-  expectContent(first <= 0x86);
-  const length = first < 0x80 ? first : reader.integer(first - 0x80);
+  expectContent(first <= 0x86); // At most six length bytes.
+
+  const length = first < 0x80 ? first : reader.readInteger(first - 0x80);
   return { tag, end: reader.position + length };
 }
 
@@ -101,11 +102,11 @@ function skipElement(
   const { tag, end } = element;
   if (end !== null && (tag & CONSTRUCTED) === 0) reader.skip(end - reader.position, onChunk);
   while (hasMore(reader, element)) skipElement(reader, readElementHeader(reader), onChunk, depth + 1);
-  expectContent(end === null ? reader.integer(2) === 0 : reader.position === end);
+  expectContent(end === null ? reader.readInteger(2) === 0 : reader.position === end);
 }
 
 function readOid(reader: ByteReader): string {
   const length = (readElementHeader(reader, TAG.oid).end ?? 0) - reader.position;
   expectContent(length <= OID_BYTES_MAX);
-  return Buffer.from(Array.from({ length }, () => reader.byte())).toString('hex');
+  return Buffer.from(Array.from({ length }, () => reader.readByte())).toString('hex');
 }

@@ -3,8 +3,8 @@ import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts'
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { collectAttachmentFacts } from './attachment-facts.ts';
 import { embedsFile, isCalendarPart, parseEventMethod, readCalendarLines } from './calendar-object.ts';
-import { collectAttachmentFacts } from './carried-files.ts';
 
 const METHODS: ReadonlySet<string> = new Set(['REQUEST', 'REPLY', 'CANCEL']);
 

@@ -43,17 +43,18 @@ const packetType = (header: number): number => (header & 0x40 ? header & 0x3f : 
 
 /** Returns the type of the packet. */
 function skipPacket(reader: ByteReader): number {
-  const header = reader.byte();
+  const header = reader.readByte();
   expectContent(header >= 0x80);
   if ((header & 0x40) === 0) {
     // An indeterminate length would cover any text that follows.
     expectContent((header & 3) !== 3);
-    reader.skip(reader.integer(1 << (header & 3)));
+    reader.skip(reader.readInteger(1 << (header & 3)));
     return packetType(header);
   }
-  let first = reader.byte();
-  for (; first >= 224 && first < 255; first = reader.byte()) reader.skip(2 ** (first & 0x1f));
+  // RFC 9580 §4.2.1: below 192 is a one-byte length, 192-223 two bytes, 224-254 partial, 255 five bytes.
+  let first = reader.readByte();
+  for (; first >= 224 && first < 255; first = reader.readByte()) reader.skip(2 ** (first & 0x1f));
   if (first < 192) reader.skip(first);
-  else reader.skip(first === 255 ? reader.integer(4) : (first - 192) * 256 + reader.byte() + 192);
+  else reader.skip(first === 255 ? reader.readInteger(4) : (first - 192) * 256 + reader.readByte() + 192);
   return packetType(header);
 }

@@ -82,7 +82,7 @@ function pkcs7Kind(smimeType: string): DetectedProtection['kind'] {
 }
 
 /** Enough for the object identifier at the start of a CMS message (RFC 5652 §3), after at most two tags and their lengths. */
-const CMS_HEAD_OCTETS = 40;
+const CMS_HEAD_BYTES = 40;
 const CMS_KINDS: readonly (readonly [string, DetectedProtection['kind']])[] = [
   ['06092a864886f70d010702', 'signed'],
   ['06092a864886f70d010703', 'encrypted'],
@@ -94,15 +94,15 @@ const CMS_KINDS: readonly (readonly [string, DetectedProtection['kind']])[] = [
 export function detectCmsKind(octets: Octets, entity: MimeEntity): DetectedProtection['kind'] {
   let head = Buffer.alloc(0);
   for (const chunk of decodedPrefix(octets, entity)) {
-    head = Buffer.concat([head, chunk.subarray(0, CMS_HEAD_OCTETS)]);
-    if (head.length >= CMS_HEAD_OCTETS) break;
+    head = Buffer.concat([head, chunk.subarray(0, CMS_HEAD_BYTES)]);
+    if (head.length >= CMS_HEAD_BYTES) break;
   }
   return cmsKindFromPrefix(head);
 }
 
 /** `opaque` for anything that is not signed, encrypted or compressed CMS. */
 export function cmsKindFromPrefix(bytes: Uint8Array): DetectedProtection['kind'] {
-  const head = asBuffer(bytes).toString('hex', 0, CMS_HEAD_OCTETS);
+  const head = asBuffer(bytes).toString('hex', 0, CMS_HEAD_BYTES);
   return CMS_KINDS.find(([oid]) => head.includes(oid))?.[1] ?? 'opaque';
 }
 
@@ -132,19 +132,20 @@ function findArmour(octets: Octets, entity: MimeEntity): DetectedProtection | nu
   return startsLine(SIGNED) ? { technology: 'openpgp', kind: 'inline-signed' } : null;
 }
 
-const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // The body is read into memory; real cleartext is far smaller.
+const CLEARTEXT_BYTES_MAX = 32 * 1024 * 1024; // The body is read into memory; real cleartext is far smaller.
 
 /** A cleartext signature with nothing before or after it: the sender's client has signed the whole text. */
 export function isWhollyClearSigned(octets: Octets, entity: MimeEntity): boolean {
-  if (entity.end - entity.bodyStart > WHOLE_OCTETS_MAX) return false;
+  if (entity.end - entity.bodyStart > CLEARTEXT_BYTES_MAX) return false;
   const text = latin1Text(concatChunks(decodedBody(octets, entity))).trim();
   if (!text.startsWith(SIGNED)) return false;
   // RFC 9580 §7.2: no line of a signed text begins with a dash.
-  const signature = text.indexOf('\n-----', SIGNED.length) + 1;
-  if (!text.startsWith(SIGNATURE, signature)) return false;
+  const signatureStart = text.indexOf('\n-----', SIGNED.length) + 1;
+  if (!text.startsWith(SIGNATURE, signatureStart)) return false;
   const end = '-----END PGP SIGNATURE-----';
   return (
-    text.endsWith(end) && text.indexOf('-----', signature + SIGNATURE.length) === text.length - end.length
+    text.endsWith(end) &&
+    text.indexOf('-----', signatureStart + SIGNATURE.length) === text.length - end.length
   );
 }
 

@@ -12,7 +12,7 @@ import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { detectProtection } from './protection-kind.ts';
 
 /** A text is held in memory while it is edited. A years-long thread has about 1 MiB. */
-const OCTETS_MAX = 4 * 1024 * 1024;
+const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
 export const isHtml = ({ contentType }: MimeEntity): boolean => contentType.value === 'text/html';
 
@@ -39,7 +39,7 @@ export function findOpeningTexts(octets: Octets, entity: MimeEntity): MimeEntity
 
 /** Null if the part is too large or its charset is unknown. */
 export function decodeTextPart(octets: Octets, part: MimeEntity): string | null {
-  if (part.end - part.bodyStart > OCTETS_MAX) return null;
+  if (part.end - part.bodyStart > TEXT_BYTES_MAX) return null;
   const charset = part.contentType.parameters.get('charset');
   const bytes = concatChunks(decodedBody(octets, part));
   const isDeclared = charset !== undefined && charset.toLowerCase() !== 'us-ascii';
@@ -66,14 +66,14 @@ export function* streamWithReplacements(
   root: MimeEntity,
   replacements: readonly Replacement[],
 ): Generator<Uint8Array> {
-  let at = root.start;
+  let offset = root.start;
   for (const [entity, chunks] of replacements.toSorted(([a], [b]) => a.start - b.start)) {
-    yield* octets.chunks(at, entity.start);
+    yield* octets.chunks(offset, entity.start);
     if (entity === root) yield Buffer.from(messageFields(root));
     yield* chunks;
-    at = entity.end;
+    offset = entity.end;
   }
-  yield* octets.chunks(at, octets.sizeBytes);
+  yield* octets.chunks(offset, octets.sizeBytes);
 }
 
 /** Like `streamWithReplacements`, with random access. Only the replacements are held in memory. */
@@ -83,12 +83,12 @@ export function octetsWithReplacements(
   replacements: readonly Replacement[],
 ): Octets {
   const segments: Octets[] = [];
-  let at = root.start;
+  let offset = root.start;
   for (const [entity, chunks] of replacements.toSorted(([a], [b]) => a.start - b.start)) {
-    segments.push(sliceOctets(octets, at, entity.start));
+    segments.push(sliceOctets(octets, offset, entity.start));
     if (entity === root) segments.push(toOctets(messageFields(root)));
     segments.push(toOctets(concatChunks(chunks)));
-    at = entity.end;
+    offset = entity.end;
   }
-  return joinOctets([...segments, sliceOctets(octets, at, octets.sizeBytes)]);
+  return joinOctets([...segments, sliceOctets(octets, offset, octets.sizeBytes)]);
 }

@@ -122,7 +122,7 @@ export interface UnprocessedContent {
 
 export interface Verdict {
   readonly layers: readonly LayerReport[];
-  /** Absent if nothing was left untouched. */
+  /** Protected content that the gateway left unprocessed. Absent if there is none. */
   readonly left?: readonly UnprocessedContent[];
   /** `valid` and `gateway` require that the deciding signature has that outcome and covers the whole message. */
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
@@ -158,7 +158,7 @@ export const asUndecrypted = (layer: LayerReport): LayerReport =>
  */
 export function computeVerdict(
   layers: readonly LayerReport[],
-  left: readonly UnprocessedContent[] = [],
+  unprocessed: readonly UnprocessedContent[] = [],
 ): Verdict {
   const signed = layers.filter((layer) => layer.kind === 'signed');
   const trustedOutcome = (['valid', 'gateway'] as const).find((outcome) =>
@@ -167,20 +167,29 @@ export function computeVerdict(
   const trusted =
     trustedOutcome && signed.findLast((layer) => layer.outcome === trustedOutcome && layer.whole);
   // An intact signature around the encryption must not hide a bad one.
-  const others = signed.filter((layer) => layer.problem !== 'around-encryption');
-  const bySender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
+  const innerSignatures = signed.filter((layer) => layer.problem !== 'around-encryption');
+  const bySender = innerSignatures.findLast(
+    (layer) => layer.signer !== null && layer.problem !== 'address-mismatch',
+  );
   const closest =
-    trusted ?? others.findLast((layer) => layer.onBehalf) ?? bySender ?? others.at(-1) ?? signed.at(-1);
+    trusted ??
+    innerSignatures.findLast((layer) => layer.onBehalf) ??
+    bySender ??
+    innerSignatures.at(-1) ??
+    signed.at(-1);
   // Nor must a signature that anyone could have added.
-  const broken = others.findLast(({ problem }) => problem === 'bytes-altered' || problem === 'revoked');
+  const broken = innerSignatures.findLast(
+    ({ problem }) => problem === 'bytes-altered' || problem === 'revoked',
+  );
   const deciding = closest?.unconfirmed ? (broken ?? closest) : closest;
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUndecrypted =
-    encrypted.some((layer) => layer.outcome !== 'opened') || left.some(({ what }) => what === 'encrypted');
+    encrypted.some((layer) => layer.outcome !== 'opened') ||
+    unprocessed.some(({ what }) => what === 'encrypted');
   const encryptionIfDecrypted = encrypted.length === 0 ? 'none' : 'opened';
   return {
     layers,
-    ...(left.length > 0 ? { left } : {}),
+    ...(unprocessed.length > 0 ? { left: unprocessed } : {}),
     signature: trustedOutcome ?? (deciding ? 'not-verified' : 'none'),
     encryption: hasUndecrypted ? 'not-opened' : encryptionIfDecrypted,
     signer: deciding?.signer ?? null,
@@ -194,6 +203,7 @@ export function computeVerdict(
 const BROWSER_LISTENERS = ['portal', 'webmail', 'contact-page', 'upload-link'] as const;
 
 export interface BrowserOrigin {
+  /** The web application in which the message was written. */
   readonly place: (typeof BROWSER_LISTENERS)[number];
   /** The user who signed in or entered a code. For an upload link, only the address that it was issued to. */
   readonly address: string;

@@ -19,7 +19,7 @@ export function detectWholeEncryption(octets: Octets, root: MimeEntity): Technol
   const claimed = detectProtection(octets, root);
   if (claimed?.kind !== 'encrypted' && claimed?.kind !== 'inline-encrypted') return null;
   const isProven = (): boolean => {
-    if (claimed.technology === 'smime') return isEnvelopedCms(strictBody(octets, root));
+    if (claimed.technology === 'smime') return isEnvelopedCms(decodeBodyStrictly(octets, root));
     return claimed.kind === 'encrypted' ? isWholePgpMime(octets, root) : isEncryptedArmour(octets, root);
   };
   return tryParse(isProven) ? claimed.technology : null;
@@ -30,11 +30,11 @@ function isWholePgpMime(octets: Octets, root: MimeEntity): boolean {
   const [control, data, ...others] = root.children;
   if (!control || !data || others.length > 0) return false;
   return (
-    hasOnlyFields(root) &&
+    hasWellFormedHeader(root) &&
     consistsOf(octets.chunks(root.bodyStart, root.preambleEnd), PREAMBLE_WORDS) &&
     consistsOf(octets.chunks(root.epilogueStart, root.end), NO_WORDS) &&
-    consistsOf(strictBody(octets, control), CONTROL_WORDS) &&
-    (isEncryptedArmour(octets, data) || isEncryptedOpenPgp(strictBody(octets, data)))
+    consistsOf(decodeBodyStrictly(octets, control), CONTROL_WORDS) &&
+    (isEncryptedArmour(octets, data) || isEncryptedOpenPgp(decodeBodyStrictly(octets, data)))
   );
 }
 
@@ -54,19 +54,19 @@ function consistsOf(text: Iterable<Uint8Array>, allowed: ReadonlySet<string>): b
   return true;
 }
 
-const hasOnlyFields = ({ header }: MimeEntity): boolean =>
+const hasWellFormedHeader = ({ header }: MimeEntity): boolean =>
   header.malformed.every(({ raw }) => isMboxSeparator(raw));
 
 /** The decoded body. The ordinary base64 decoder would skip text that stands between or after the encoded lines. */
-function strictBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
-  expectContent(hasOnlyFields(entity) && !isUuencode(entity.encoding));
+function decodeBodyStrictly(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
+  expectContent(hasWellFormedHeader(entity) && !isUuencode(entity.encoding));
   if (entity.encoding !== 'base64') return decodedBody(octets, entity);
-  return strictBase64(readBodyLines(octets.chunks(entity.bodyStart, entity.end)));
+  return decodeBase64Strictly(readBodyLines(octets.chunks(entity.bodyStart, entity.end)));
 }
 
 const BATCH_CHARACTERS = 65_536;
 
-function* strictBase64(lines: Iterable<string>): Generator<Uint8Array> {
+function* decodeBase64Strictly(lines: Iterable<string>): Generator<Uint8Array> {
   let batch = '';
   let isPadded = false;
   for (const line of lines) {
@@ -83,15 +83,17 @@ function* strictBase64(lines: Iterable<string>): Generator<Uint8Array> {
 }
 
 const isEncryptedArmour = (octets: Octets, entity: MimeEntity): boolean =>
-  isEncryptedOpenPgp(strictBase64(armouredLines(readBodyLines(strictBody(octets, entity)))));
+  isEncryptedOpenPgp(
+    decodeBase64Strictly(readArmouredLines(readBodyLines(decodeBodyStrictly(octets, entity)))),
+  );
 
 const ARMOUR_HEADER = /^(?:Version|Comment|Charset|Hash|MessageID):.{0,120}$/;
 const ARMOUR_HEADERS_MAX = 5;
 
 /** The base64 lines of a text that consists of exactly one armoured message (RFC 9580 §6.2). */
-function* armouredLines(lines: Iterable<string>): Generator<string> {
+function* readArmouredLines(lines: Iterable<string>): Generator<string> {
   let state: 'before' | 'headers' | 'data' | 'checksum' | 'after' = 'before';
-  let headers = 0;
+  let headerCount = 0;
   for (const untrimmed of lines) {
     // HTML editors fill an empty line with a no-break space, here in UTF-8.
     const line = untrimmed.replaceAll('\xc2\xa0', ' ').trim();
@@ -102,8 +104,8 @@ function* armouredLines(lines: Iterable<string>): Generator<string> {
       state = 'headers';
     } else if (line === '-----END PGP MESSAGE-----') state = 'after';
     else if (state === 'headers' && ARMOUR_HEADER.test(line)) {
-      headers += 1;
-      expectContent(headers <= ARMOUR_HEADERS_MAX);
+      headerCount += 1;
+      expectContent(headerCount <= ARMOUR_HEADERS_MAX);
     } else {
       expectContent(state !== 'checksum');
       state = /^=[A-Za-z0-9+/]{4}$/.test(line) ? 'checksum' : 'data';

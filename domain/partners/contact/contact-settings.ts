@@ -46,7 +46,7 @@ export const contactSetting = defineSetting({
   field: 'settings',
   schema: contactSettingsSchema,
   initial: contactSettingsSchema.parse(UNSET_SENDING_LIMITS),
-  refusal({ mailboxes }) {
+  validate({ mailboxes }) {
     const labels = mailboxes.map(({ address, label }) => `${domainOf(addressKey(address))} ${label}`);
     return new Set(labels).size < labels.length ? 'two-of-one-name' : null;
   },

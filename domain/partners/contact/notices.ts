@@ -39,17 +39,17 @@ interface UploadLinksInput {
   readonly subject: string;
   readonly date: string;
   /** False if the message could not be changed, so that its sender must pass the links on. */
-  readonly areAdded: boolean;
+  readonly linksWereAdded: boolean;
   readonly links: readonly IssuedLink[];
 }
 
 /** Notifies a sender of the upload links that their subject command created. */
 export function uploadLinksNotice(
   language: Language,
-  { areAdded, links, ...values }: UploadLinksInput,
+  { linksWereAdded, links, ...values }: UploadLinksInput,
 ): NoticeContent {
   const t = noticeTexts(language);
-  const state = areAdded ? 'added' : 'notAdded';
+  const state = linksWereAdded ? 'added' : 'notAdded';
   return {
     subject: t(`contact.links.${state}.subject`, values),
     text: t(`contact.links.${state}.text`, values),

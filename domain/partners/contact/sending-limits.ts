@@ -33,7 +33,7 @@ export const UNSET_SENDING_LIMITS: SendingLimits = sendingLimitsSchema.parse({
 
 export const limitReachedSchema = z.object({
   limit: z.enum(['messages', 'size', 'network', 'recipient', 'stored']),
-  /** Until the message would be accepted. 0 for `stored`, where waiting does not help. */
+  /** The time until the message would be accepted. 0 for `stored`, where waiting does not help. */
   waitMs: z.number().nonnegative(),
 });
 

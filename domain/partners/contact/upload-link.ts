@@ -36,7 +36,7 @@ type UploadLinkEvent = Timed<
 >;
 
 export const uploadLinkDecider: Decider<UploadLinkCommand, UploadLinkEvent, UploadLink | null, 'unknown'> = {
-  zero: null,
+  initialState: null,
   schemas: { UploadLinkCreated: 1, UploadLinkRevoked: 1, UploadLinkErased: 1 },
   decide(command, link) {
     const { at } = command;

@@ -6,7 +6,7 @@ import { noticeTexts } from './notice-texts.ts';
 export interface AccessChange {
   readonly to: string;
   /** The kind of change, which selects the text. */
-  readonly what:
+  readonly kind:
     | 'delegate'
     | 'privateDelegate'
     | 'keyExported'
@@ -14,14 +14,14 @@ export interface AccessChange {
     | 'passwordShown'
     | 'numberChanged';
   /** The placeholders of its text. */
-  readonly facts?: Readonly<Record<string, string>>;
+  readonly params?: Readonly<Record<string, string>>;
 }
 
-export function accessNotice(language: Language, { to, what, facts }: AccessChange): NoticeContent {
+export function accessNotice(language: Language, { to, kind, params }: AccessChange): NoticeContent {
   const t = noticeTexts(language);
   return {
     subject: t('accessChanged.subject'),
     text: t('accessChanged.text'),
-    details: `${t(`accessChanged.${what}`, { address: to, ...facts })}\n\n${t('accessChanged.action')}`,
+    details: `${t(`accessChanged.${kind}`, { address: to, ...params })}\n\n${t('accessChanged.action')}`,
   };
 }

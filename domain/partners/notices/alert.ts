@@ -2,7 +2,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { ContentFinding } from '#domain/policy/content-facts.ts';
-import { findingsText } from './content-explanation.ts';
+import { formatFindings } from './content-explanation.ts';
 import { formatZonedTime } from './date-format.ts';
 import { applyCustomText, type NoticeText } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
@@ -23,7 +23,7 @@ export interface AlertInput {
   readonly pause?: { readonly count: number; readonly untilMs: number } | null;
 }
 
-export function alertText(input: AlertInput): NoticeText {
+export function buildAlertText(input: AlertInput): NoticeText {
   const t = noticeTexts(input.language);
   const recipients = input.recipients
     .map(({ address, rule }) => `  ${address}\n    ${t('ruleAlert.rule', { name: rule })}`)
@@ -35,7 +35,7 @@ export function alertText(input: AlertInput): NoticeText {
     t('ruleAlert.greeting'),
     `${t('ruleAlert.sender')}\n  ${sender}`,
     `${t('ruleAlert.recipients')}\n${recipients}`,
-    ...(input.findings?.length ? [findingsText(input.language, input.findings)] : []),
+    ...(input.findings?.length ? [formatFindings(input.language, input.findings)] : []),
     `${t('ruleAlert.time')}\n  ${time}`,
     `${t('ruleAlert.trace')}\n  ${input.traceId}`,
     t('ruleAlert.closing'),

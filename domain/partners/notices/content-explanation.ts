@@ -4,13 +4,14 @@ import { COUNT_MAX, type Detector } from '#domain/policy/content/content-query.t
 import type { ContentFinding } from '#domain/policy/content-facts.ts';
 import { noticeTexts } from './notice-texts.ts';
 
-type Kind = Detector | 'words' | 'pattern';
+type FindingKind = Detector | 'words' | 'pattern';
 
-const findingKind = (key: string): Kind => (key.startsWith('list:') ? 'words' : (key.split(':')[0] as Kind));
+const findingKind = (key: string): FindingKind =>
+  key.startsWith('list:') ? 'words' : (key.split(':')[0] as FindingKind);
 
 /** Several rules may have found the same values, so the highest count of each kind is used. */
-function countsByKind(findings: readonly ContentFinding[]): Map<Kind, number> {
-  const highest = new Map<Kind, number>();
+function countsByKind(findings: readonly ContentFinding[]): Map<FindingKind, number> {
+  const highest = new Map<FindingKind, number>();
   for (const { counts } of findings)
     for (const [kind, entries] of Map.groupBy(Object.entries(counts), ([key]) => findingKind(key))) {
       const sum = entries.reduce((total, [, count = 0]) => total + count, 0);
@@ -19,10 +20,10 @@ function countsByKind(findings: readonly ContentFinding[]): Map<Kind, number> {
   return highest;
 }
 
-export const contentExplanation = (language: Language, findings: readonly ContentFinding[]): string =>
-  `${noticeTexts(language)('content.lead')} ${findingsText(language, findings)}`;
+export const formatContentExplanation = (language: Language, findings: readonly ContentFinding[]): string =>
+  `${noticeTexts(language)('content.lead')} ${formatFindings(language, findings)}`;
 
-export function findingsText(language: Language, findings: readonly ContentFinding[]): string {
+export function formatFindings(language: Language, findings: readonly ContentFinding[]): string {
   const t = noticeTexts(language);
   const found = [...countsByKind(findings)].map(
     ([kind, count]) => `${t(`content.kinds.${kind}`)} (${count >= COUNT_MAX ? `${count}+` : count})`,

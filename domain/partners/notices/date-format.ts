@@ -43,12 +43,12 @@ function parseDateField(field: string): { atMs: number; localMs: number; offset:
     offset === null && /\d$/.test(withoutComments) ? `${withoutComments}Z` : withoutComments,
   );
   if (Number.isNaN(ms)) return null;
-  const minutes =
-    offset === null ? 0 : Number(`${offset[1]}1`) * (Number(offset[2]) * 60 + Number(offset[3]));
+  const sign = offset?.[1] === '-' ? -1 : 1;
+  const offsetMinutes = offset === null ? 0 : sign * (Number(offset[2]) * 60 + Number(offset[3]));
   return {
     atMs: ms,
-    localMs: ms + minutes * MINUTE_MS,
-    offset: minutes === 0 ? '' : `${offset![1]}${offset![2]}:${offset![3]}`,
+    localMs: ms + offsetMinutes * MINUTE_MS,
+    offset: offsetMinutes === 0 ? '' : `${offset![1]}${offset![2]}:${offset![3]}`,
   };
 }
 
@@ -96,6 +96,6 @@ export function formatDateRange(
 export function formatSize(sizeBytes: number, language: Language): string {
   const [unit, digits, divisor] =
     sizeBytes < 1_000_000 ? (['kB', 0, 1_000] as const) : (['MB', 1, 1_000_000] as const);
-  const number = new Intl.NumberFormat(language, { maximumFractionDigits: digits });
-  return `${number.format(Math.max(sizeBytes / divisor, 1))} ${unit}`;
+  const numberFormat = new Intl.NumberFormat(language, { maximumFractionDigits: digits });
+  return `${numberFormat.format(Math.max(sizeBytes / divisor, 1))} ${unit}`;
 }

@@ -14,7 +14,7 @@ import {
   type NoticeBlock,
   type NoticeButton,
 } from './notice-content.ts';
-import { footerLines, noticeHtml } from './notice-html.ts';
+import { footerLines, renderNoticeHtml } from './notice-html.ts';
 import { noticeTexts } from './notice-texts.ts';
 
 const NO_FIELDS = new Uint8Array(0);
@@ -44,7 +44,7 @@ export function renderNotice(
     ...blocks.map((block) => blockText(block, language)),
     ...(footer.length > 0 ? [['-- ', ...footer].join('\n')] : []), // The signature separator (RFC 3676 §4.3).
   ].join('\n\n');
-  return { subject, text, html: noticeHtml({ language, subject, blocks, letterhead, logoUrl }) };
+  return { subject, text, html: renderNoticeHtml({ language, subject, blocks, letterhead, logoUrl }) };
 }
 
 const linkText = ({ label, url }: NoticeButton, language: Language, separator: string): string =>
@@ -60,10 +60,10 @@ function blockText(block: NoticeBlock, language: Language): string {
  * The subject, and a function that yields the 7-bit body as a multipart/alternative with the given header fields. The
  * boundaries can be constant, because `=_` occurs in neither quoted-printable nor base64.
  */
-export function noticeBody(
+export function buildNoticeBody(
   notice: Notice,
   letterhead: Letterhead,
-): { readonly subject: string; entity(fields?: Uint8Array): Iterable<Uint8Array> } {
+): { readonly subject: string; toEntity(fields?: Uint8Array): Iterable<Uint8Array> } {
   const { subject, text, html } = renderNotice(notice, letterhead, 'cid');
   const { logo } = letterhead;
   const htmlPart = (): Iterable<Uint8Array> =>
@@ -75,7 +75,7 @@ export function noticeBody(
         ]);
   return {
     subject,
-    entity: (fields = NO_FIELDS) =>
+    toEntity: (fields = NO_FIELDS) =>
       multipart(
         Buffer.concat([fields, structuredField('Content-Language', notice.language)]),
         'multipart/alternative',

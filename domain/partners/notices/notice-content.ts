@@ -13,7 +13,7 @@ export interface NoticeButton {
   readonly label: string;
   readonly url: string;
   /** Not emphasised, even if it is the first. */
-  readonly isMinor?: boolean;
+  readonly isSecondary?: boolean;
 }
 
 /** Plain text throughout, in the order shown. A blank line separates paragraphs; only buttons become links. */

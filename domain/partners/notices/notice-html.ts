@@ -31,7 +31,7 @@ interface Page {
   readonly logoUrl: string | null;
 }
 
-export function noticeHtml(page: Page): string {
+export function renderNoticeHtml(page: Page): string {
   const { language, subject, blocks, letterhead } = page;
   return `<!DOCTYPE html>
 <html lang="${language}">
@@ -99,8 +99,8 @@ function lineHtml(line: string): string {
 }
 
 /** `emphasis` is the colour, or null for a secondary button. */
-function buttonHtml({ label, url, isMinor }: NoticeButton, emphasis: string | null): string {
-  const colour = isMinor ? null : emphasis;
+function buttonHtml({ label, url, isSecondary }: NoticeButton, emphasis: string | null): string {
+  const colour = isSecondary ? null : emphasis;
   const background = colour ?? '#f1f3f5';
   const secondaryClass = colour === null ? ' other' : '';
   const cell = `border:1px solid ${colour ?? '#8b929c'};border-radius:6px;mso-padding-alt:13px 24px`;

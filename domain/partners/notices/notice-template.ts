@@ -69,12 +69,15 @@ export const isSchema2Kind = (kind: string): kind is Schema2Kind => Object.hasOw
 /** Such a notice has a salutation and a closing. */
 export const isForExternalUser = (kind: NoticeKind): boolean => NOTICE_PLACEHOLDERS[kind] === TO_EXTERNAL;
 
-const line = customTextSchema.max(200).regex(/^[^\n]*$/, FIELD_MESSAGES.singleLine);
-const noticeSchema = z.strictObject({ subject: line.default(''), text: customTextSchema.default('') });
+const subjectSchema = customTextSchema.max(200).regex(/^[^\n]*$/, FIELD_MESSAGES.singleLine);
+const noticeSchema = z.strictObject({
+  subject: subjectSchema.default(''),
+  text: customTextSchema.default(''),
+});
 const schema2KindsShape = Object.fromEntries(
   Object.keys(SCHEMA_2_KINDS).map((kind) => [kind, noticeSchema.optional()]),
 ) as Record<Schema2Kind, z.ZodOptional<typeof noticeSchema>>;
-const everyKindSchema = z.strictObject({
+const allKindsSchema = z.strictObject({
   acknowledge: noticeSchema.prefault({}),
   alert: noticeSchema.prefault({}),
   returned: noticeSchema.prefault({}),
@@ -84,7 +87,7 @@ const everyKindSchema = z.strictObject({
   body: noticeSchema.prefault({}),
   ...schema2KindsShape,
 } satisfies Record<NoticeKind, unknown>);
-const textsSchema = everyKindSchema.overwrite(
+const textsSchema = allKindsSchema.overwrite(
   (texts) =>
     Object.fromEntries(
       Object.entries(texts).filter(
@@ -111,11 +114,12 @@ export interface NoticeProblem {
   readonly field: 'subject' | 'text';
   /** `unknown`: the notice has no such placeholder. `missing`: the required placeholder is absent. */
   readonly problem: 'unknown' | 'missing';
+  /** The name of the placeholder. */
   readonly word: string;
 }
 
 /** Placeholder errors, which the schema cannot detect. */
-export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
+export function findNoticeProblems(template: NoticeTemplate): NoticeProblem[] {
   const languages = Object.keys(template) as Language[];
   return languages.flatMap((language) =>
     NOTICE_KINDS.flatMap((kind) => {
@@ -125,8 +129,11 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
         findPlaceholders(field === 'subject' ? subject : text)
           // The required placeholder spans several lines, so it cannot go into a subject.
-          .filter((word) => !placeholders.includes(word) || (field === 'subject' && word === required))
-          .map((word) => ({ language, kind, field, problem: 'unknown' as const, word })),
+          .filter(
+            (placeholder) =>
+              !placeholders.includes(placeholder) || (field === 'subject' && placeholder === required),
+          )
+          .map((placeholder) => ({ language, kind, field, problem: 'unknown' as const, word: placeholder })),
       );
       const isMissing = text !== '' && !findPlaceholders(text).includes(required);
       return isMissing
@@ -165,9 +172,9 @@ export const noticeTemplateDecider: Decider<
   NoticeTemplate | null,
   'malformed' | 'unknown'
 > = {
-  zero: null,
+  initialState: null,
   schemas: { NoticeTemplateSet: 2, NoticeTemplateRemoved: 1 },
-  schemaOf: (event) =>
+  minSchemaVersion: (event) =>
     event.type === 'NoticeTemplateSet' &&
     Object.values(event.template).flatMap(Object.keys).some(isSchema2Kind)
       ? 2
@@ -178,7 +185,7 @@ export const noticeTemplateDecider: Decider<
       return current === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
     }
     const parsed = noticeTemplateSchema.safeParse(command.template);
-    if (!parsed.success || noticeProblems(parsed.data).length > 0) return refuse('malformed');
+    if (!parsed.success || findNoticeProblems(parsed.data).length > 0) return refuse('malformed');
     if (JSON.stringify(parsed.data) === JSON.stringify(current)) return accept();
     return accept({
       type: 'NoticeTemplateSet',

@@ -20,7 +20,7 @@ import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDay } from '../notices/date-format.ts';
-import { noticeBody } from '../notices/notice-body.ts';
+import { buildNoticeBody } from '../notices/notice-body.ts';
 import type { Letterhead, NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
@@ -50,7 +50,7 @@ export interface CarrierInput {
   /** The original header, without Bcc and subject commands. */
   readonly header: Header;
   /** Lower-case names of the fields that a rule added; these are meant to be visible. */
-  readonly added: readonly string[];
+  readonly addedFields: readonly string[];
   /** Null for a generic subject. */
   readonly subject: string | null;
   readonly sender: string;
@@ -59,7 +59,7 @@ export interface CarrierInput {
   readonly fromName?: string | undefined;
   readonly toName?: string | undefined;
   /** Set for an external user's copy of their own reply, which is addressed to them rather than sent in their name. */
-  readonly ownCopyFor: string | null;
+  readonly ownCopyRecipient: string | null;
   readonly language: Language;
   readonly letterhead: Letterhead;
   /** What the button in the PDF opens: the reply form (`answer`) or the message in webmail (`letter`). Null for no button. */
@@ -77,18 +77,18 @@ export interface CarrierInput {
 /** Yields the whole message as 7-bit chunks. Iterates over the PDF once. */
 export function buildCarrierMessage(input: CarrierInput): Generator<Uint8Array> {
   const t = noticeTexts(input.language);
-  const visibleFields = new Set([...OUTER_FIELDS, ...input.added]);
-  const replacedFields = input.ownCopyFor === null ? [] : ADDRESS_FIELDS;
+  const visibleFields = new Set([...OUTER_FIELDS, ...input.addedFields]);
+  const replacedFields = input.ownCopyRecipient === null ? [] : ADDRESS_FIELDS;
   const fields = input.header.fields
     .filter(
       (field) => visibleFields.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'),
     )
     .filter((field) => !replacedFields.includes(field.key))
     .map(terminatedField);
-  const { language, sender, fromName, toName, ownCopyFor } = input;
+  const { language, sender, fromName, toName, ownCopyRecipient } = input;
   const addresses = { language, from: sender, to: input.recipient };
-  const body = noticeBody(
-    ownCopyFor === null
+  const body = buildNoticeBody(
+    ownCopyRecipient === null
       ? {
           ...addresses,
           fromName,
@@ -105,13 +105,13 @@ export function buildCarrierMessage(input: CarrierInput): Generator<Uint8Array> 
   );
   const outer = Buffer.concat([
     ...fields,
-    ...(input.ownCopyFor === null
+    ...(input.ownCopyRecipient === null
       ? []
-      : [addressField('From', input.sender), addressField('To', input.ownCopyFor)]),
+      : [addressField('From', input.sender), addressField('To', input.ownCopyRecipient)]),
     textField('Subject', input.subject ?? body.subject),
     structuredField('MIME-Version', '1.0'),
   ]);
-  const parts = [body.entity(), pdfPart(t('pdfCarrier.fileName'), input.pdf)];
+  const parts = [body.toEntity(), pdfPart(t('pdfCarrier.fileName'), input.pdf)];
   return multipart(outer, 'multipart/mixed', input.boundary, parts);
 }
 
@@ -137,7 +137,7 @@ export function carrierNotice({
     text: t(hasLinkedFiles ? 'pdfCarrier.linkedText' : 'pdfCarrier.text', { sender }),
     buttons: [
       ...(read ? [{ label: t('pdfCarrier.read'), url: read }] : []),
-      ...(forgot ? [{ label: t('pdfCarrier.forgot'), url: forgot, isMinor: true }] : []),
+      ...(forgot ? [{ label: t('pdfCarrier.forgot'), url: forgot, isSecondary: true }] : []),
     ],
     details: `${t(isPasswordSentBySms ? 'pdfCarrier.passwordBySms' : 'pdfCarrier.password')}\n\n${t(`pdfCarrier.button.${button ?? 'none'}`)}`,
   };

@@ -15,22 +15,22 @@ import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 /** A long thread is about 100 kB, and the markup of a newsletter about 1 MB. */
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
-export function readPartText(bytes: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
+export function readPartText(bytes: Octets, entity: MimeEntity): { text: string; isTruncated: boolean } {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
-  let isCut = false;
+  let isTruncated = false;
   for (const decodedChunk of decodedBody(bytes, entity)) {
     const remaining = TEXT_BYTES_MAX - sizeBytes;
-    isCut = decodedChunk.length > remaining;
-    const chunk = Uint8Array.from(isCut ? decodedChunk.subarray(0, remaining) : decodedChunk); // The source may reuse the chunk.
+    isTruncated = decodedChunk.length > remaining;
+    const chunk = Uint8Array.from(isTruncated ? decodedChunk.subarray(0, remaining) : decodedChunk); // The source may reuse the chunk.
     chunks.push(chunk);
     sizeBytes += chunk.length;
-    if (isCut) break;
+    if (isTruncated) break;
   }
   const charset = entity.contentType.parameters.get('charset') ?? '';
   return {
     text: decodeBodyText(Buffer.concat(chunks), charset, entity.contentType.value === 'text/html'),
-    isCut,
+    isTruncated,
   };
 }
 
@@ -130,7 +130,7 @@ export function extractMessageContent(root: MimeEntity, depth = 0): MessageConte
   };
   /** RFC 2387 §3.2: the first part, or the one that `start` names. */
   const collectRelated = (entity: MimeEntity): void => {
-    const start = bareId(entity.contentType.parameters.get('start') ?? '');
+    const start = stripAngleBrackets(entity.contentType.parameters.get('start') ?? '');
     const main =
       entity.children.find((child) => start !== '' && getContentId(child) === start) ?? entity.children[0]!;
     for (const child of entity.children) if (child !== main) collectPicture(child);
@@ -160,9 +160,10 @@ function containsType(entity: MimeEntity, type: string): boolean {
   return entity.contentType.value === type || entity.children.some((child) => containsType(child, type));
 }
 
-const getContentId = (entity: MimeEntity): string => bareId(firstValue(entity.header, 'content-id') ?? '');
+const getContentId = (entity: MimeEntity): string =>
+  stripAngleBrackets(firstValue(entity.header, 'content-id') ?? '');
 
-const bareId = (id: string): string => id.trim().replace(/^<|>$/g, '');
+const stripAngleBrackets = (id: string): string => id.trim().replace(/^<|>$/g, '');
 
 function toHeading(header: Header): MessageHeading {
   return {
@@ -198,7 +199,7 @@ function formatAddressField(header: Header, key: string): string {
 /** The part that a `cid:` address names. */
 export function findPartByCid(source: string, byId: ReadonlyMap<string, MimeEntity>): MimeEntity | undefined {
   if (!/^cid:/i.test(source)) return undefined;
-  const id = bareId(source.slice(4));
+  const id = stripAngleBrackets(source.slice(4));
   return byId.get(id) ?? byId.get(decodeCid(id));
 }
 

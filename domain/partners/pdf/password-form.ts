@@ -49,12 +49,12 @@ export function generatePassword(form: PasswordForm, random: Uint8Array): string
   }
   const parts: string[] = [];
   if (form === 'words') {
-    for (let at = 0; at < random.length; at += WORD_BYTES)
-      parts.push(toProquint(random[at]!, random[at + 1]!));
+    for (let offset = 0; offset < random.length; offset += WORD_BYTES)
+      parts.push(toProquint(random[offset]!, random[offset + 1]!));
   } else {
-    for (let at = 0; at < random.length; at += GROUP_LENGTH) {
-      const bytes = [...random.subarray(at, at + GROUP_LENGTH)];
-      parts.push(bytes.map((octet) => GROUP_LETTERS[octet & 31]).join(''));
+    for (let offset = 0; offset < random.length; offset += GROUP_LENGTH) {
+      const bytes = [...random.subarray(offset, offset + GROUP_LENGTH)];
+      parts.push(bytes.map((byte) => GROUP_LETTERS[byte & 31]).join(''));
     }
   }
   return parts.join('-');
@@ -78,7 +78,12 @@ export function generatedLength(form: PasswordForm, bits: number): number {
   return generatePassword(form, new Uint8Array(randomBytesNeeded(form, bits))).length;
 }
 
+/** `odd-character`: a PDF password cannot contain it. `names-a-person`: it contains either party's name. */
 export type PasswordProblem = 'too-short' | 'too-long' | 'odd-character' | 'too-simple' | 'names-a-person';
+
+const DISTINCT_CHARS_MIN = 8;
+/** Shorter names occur in passwords by chance. */
+const NAME_CHARS_MIN = 4;
 
 interface ChosenPasswordRules {
   readonly charactersMin: number;
@@ -103,9 +108,12 @@ export function validateChosenPassword(
   const bytes = encryption === 'aes-128' ? text.length : new TextEncoder().encode(text).length;
   if (bytes > passwordBytesMax(encryption)) return 'too-long';
   const lower = password.toLowerCase();
-  if (new Set(lower).size < Math.min(8, charactersMin) || /^(.{1,4})\1+$/u.test(lower)) return 'too-simple';
+  if (new Set(lower).size < Math.min(DISTINCT_CHARS_MIN, charactersMin) || /^(.{1,4})\1+$/u.test(lower))
+    return 'too-simple';
   const names = addresses.map((address) => address.slice(0, address.lastIndexOf('@')).toLowerCase());
-  return names.some((name) => name.length >= 4 && lower.includes(name)) ? 'names-a-person' : null;
+  return names.some((name) => name.length >= NAME_CHARS_MIN && lower.includes(name))
+    ? 'names-a-person'
+    : null;
 }
 
 /**

@@ -37,7 +37,7 @@ export interface PdfAccess {
 }
 
 export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAccess, 'locked'> = {
-  zero: { failures: 0, lockedUntil: 0, lastLogin: null },
+  initialState: { failures: 0, lockedUntil: 0, lastLogin: null },
   schemas: { PdfLoginAttempted: 1, PdfLoginSucceeded: 1, PdfAccountUnlocked: 1 },
 
   decide(command, access) {

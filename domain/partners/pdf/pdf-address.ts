@@ -22,13 +22,13 @@ export type PdfAddressEvent = Timed<{ type: 'PdfAddressFailed' } | { type: 'PdfA
 
 export interface PdfAddress {
   readonly failures: number;
-  readonly last: Instant;
+  readonly lastEventAt: Instant;
   /** Attempts before this time are rejected unchecked. */
   readonly lockedUntil: Instant;
 }
 
 export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, PdfAddress, 'locked'> = {
-  zero: { failures: 0, last: 0, lockedUntil: 0 },
+  initialState: { failures: 0, lastEventAt: 0, lockedUntil: 0 },
   schemas: { PdfAddressFailed: 1, PdfAddressCleared: 1 },
 
   decide(command, address) {
@@ -42,11 +42,12 @@ export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, PdfA
   },
 
   evolve(address, event) {
-    if (event.type === 'PdfAddressCleared') return { ...pdfAddressDecider.zero, last: event.at };
-    const recentFailures = event.at - address.last < RESET_AFTER_MS ? address.failures : 0;
+    if (event.type === 'PdfAddressCleared')
+      return { ...pdfAddressDecider.initialState, lastEventAt: event.at };
+    const recentFailures = event.at - address.lastEventAt < RESET_AFTER_MS ? address.failures : 0;
     const failures = recentFailures + 1;
     const excess = failures - FREE_FAILURES;
     const waitMs = excess < 0 ? 0 : Math.min(FIRST_WAIT_MS * 2 ** excess, WAIT_MS_MAX);
-    return { failures, last: event.at, lockedUntil: event.at + waitMs };
+    return { failures, lastEventAt: event.at, lockedUntil: event.at + waitMs };
   },
 };

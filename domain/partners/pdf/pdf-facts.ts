@@ -14,13 +14,13 @@ import { currentPassword, type PdfPair } from './pdf-pair.ts';
 export interface PdfFacts {
   /** This sender and recipient (the `pair`) share a current password. */
   readonly hasPassword: boolean;
-  /** Why no PDF can be made; empty when one can. */
+  /** Why a PDF cannot be created; empty if it can. */
   readonly unavailableReason: Reason;
 }
 
 export interface PdfFactsInput {
   readonly sender: string | null;
-  readonly senderIsOurs: boolean;
+  readonly isSenderInternal: boolean;
   readonly zone: Zone;
   readonly pair: PdfPair;
   readonly invitation: PdfInvitation;
@@ -34,10 +34,10 @@ export function computePdfFacts(input: PdfFactsInput): PdfFacts {
 }
 
 function findUnavailableReason(input: PdfFactsInput, hasPassword: boolean): Reason {
-  const { sender, senderIsOurs, zone, invitation, receivedAt } = input;
+  const { sender, isSenderInternal, zone, invitation, receivedAt } = input;
   if (sender === null) return reason('cause.noSenderForPassword');
   // The connection proves that the sender is internal; passwords are disclosed only to internal users.
-  if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
+  if (zone !== 'inside' || !isSenderInternal) return reason('cause.senderNotInternal');
   const expiredAt = invitation.status === 'expired' ? (invitation.endedAt ?? 0) : 0;
   if (!hasPassword && receivedAt <= expiredAt) return reason('cause.notRegistered');
   return '';

@@ -51,7 +51,7 @@ export const pdfInvitationDecider: Decider<
   PdfInvitation,
   'unknown' | 'expired' | 'not-yet'
 > = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     PdfPartnerInvited: 1,
     PdfPartnerReminded: 1,

@@ -52,14 +52,14 @@ export const OFFLINE_NUMBER_MIN = 2 ** 32;
 
 export type PdfPairCommand = Timed<
   /** Issued for each PDF; does nothing if there is a current password. */
-  | ({ type: 'MakePdfPassword' } & PdfPasswordDetails)
+  | ({ type: 'EnsurePdfPassword' } & PdfPasswordDetails)
   /** Issued by a user; replaces the current password. */
   | ({ type: 'SetPdfPassword' } & PdfPasswordDetails)
   | { type: 'VoidPdfPassword'; by: PdfVoidedBy }
   | { type: 'ShowPdfPassword'; password: number }
   | { type: 'RecordPdfHandOver'; password: number }
   /** Requests that the sender be sent the password again. */
-  | { type: 'AskPdfNotice' }
+  | { type: 'RequestPdfNotice' }
   /** Erases all passwords along with the partner's data. The next PDF gets a new one. */
   | { type: 'ErasePdfPasswords' }
   /** `asked` is the version of the request that the notice fulfils. */
@@ -94,8 +94,8 @@ export interface PdfPassword {
   readonly until: Instant | null;
   /** The messenger (an external service such as an SMS gateway) has accepted the password for delivery. */
   readonly handedOver: boolean;
-  /** Only if it was superseded: how many regular passwords the pair had at that time. */
-  readonly rivals?: number;
+  /** Set only if it was superseded: the number of regular passwords that the pair had at that time. */
+  readonly supersededIndex?: number;
 }
 
 export interface PdfPair {
@@ -107,7 +107,7 @@ export interface PdfPair {
   /** Superseded ones first, then the others from oldest to newest. */
   readonly passwords: readonly PdfPassword[];
   /** The version of a pending request to notify the sender again, or null. */
-  readonly noticeAsked: number | null;
+  readonly pendingNoticeVersion: number | null;
   /** Version of the stream. */
   readonly version: number;
 }
@@ -124,7 +124,14 @@ export const isRenewal = ({ passwords }: PdfPair, { version }: PdfPassword): boo
   version < OFFLINE_NUMBER_MIN ? version > 1 : passwords.length > 1;
 
 export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfPairRefusal> = {
-  zero: { sender: '', recipient: '', language: null, passwords: [], noticeAsked: null, version: 0 },
+  initialState: {
+    sender: '',
+    recipient: '',
+    language: null,
+    passwords: [],
+    pendingNoticeVersion: null,
+    version: 0,
+  },
   schemas: {
     PdfPasswordSet: 3,
     PdfPasswordVoided: 1,
@@ -135,7 +142,7 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
     PdfLanguageSet: 1,
     PdfPasswordsErased: 1,
   },
-  schemaOf(event) {
+  minSchemaVersion(event) {
     if (event.type !== PDF_PASSWORD_EVENT) return 1;
     // An older gateway would not use an imported password for all senders.
     if (event.origin === 'imported') return 3;
@@ -143,14 +150,14 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
   },
 
   decide(command, pair) {
-    if (command.type === 'MakePdfPassword' || command.type === 'SetPdfPassword') {
+    if (command.type === 'EnsurePdfPassword' || command.type === 'SetPdfPassword') {
       const { sender, recipient, origin, secret, expiresAt, spoolId, number, at } = command;
       // Callers have already parsed the address strictly; this check only keeps unparsed input out of the event log.
       if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(recipient)) return refuse('malformed-address');
       if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
         return refuse('another-pair');
       if (expiresAt !== null && expiresAt <= at) return refuse('expired');
-      if (command.type === 'MakePdfPassword' && currentPassword(pair, at)) return accept();
+      if (command.type === 'EnsurePdfPassword' && currentPassword(pair, at)) return accept();
       const details = { sender, recipient, origin, secret, expiresAt, spoolId, ...(number && { number }) };
       return accept({ type: PDF_PASSWORD_EVENT, ...details, at });
     }
@@ -172,14 +179,14 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
           ? accept()
           : accept({ type: 'PdfPasswordHandedOver', password: command.password, at });
       }
-      case 'AskPdfNotice':
+      case 'RequestPdfNotice':
         if (!currentPassword(pair, at)) return refuse('no-password');
         // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
         if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
           return refuse('another-pair');
-        return pair.noticeAsked === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
+        return pair.pendingNoticeVersion === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
       case 'RecordPdfNotice':
-        return pair.noticeAsked === command.asked
+        return pair.pendingNoticeVersion === command.asked
           ? accept({ type: 'PdfNoticeSent', asked: command.asked, at })
           : accept();
       case 'SetPdfLanguage':
@@ -203,10 +210,10 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
           handedOver: false,
         };
         if (event.supersededAt !== undefined) {
-          const superseded = {
+          const superseded: PdfPassword = {
             ...password,
             until: event.supersededAt,
-            rivals: regularPasswords(pair).length,
+            supersededIndex: regularPasswords(pair).length,
           };
           return { ...pair, sender, recipient, passwords: [superseded, ...pair.passwords] };
         }
@@ -215,13 +222,13 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
           sender,
           recipient,
           passwords: [...retirePasswords(pair.passwords, at), password],
-          noticeAsked: null,
+          pendingNoticeVersion: null,
         };
       }
       case 'PdfPasswordsErased':
-        return { ...pair, passwords: [], language: null, noticeAsked: null };
+        return { ...pair, passwords: [], language: null, pendingNoticeVersion: null };
       case 'PdfPasswordVoided':
-        return { ...pair, passwords: retirePasswords(pair.passwords, event.at), noticeAsked: null };
+        return { ...pair, passwords: retirePasswords(pair.passwords, event.at), pendingNoticeVersion: null };
       case 'PdfPasswordHandedOver':
         return {
           ...pair,
@@ -232,9 +239,9 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
       case 'PdfPasswordShown':
         return pair;
       case 'PdfNoticeAsked':
-        return { ...pair, noticeAsked: pair.version };
+        return { ...pair, pendingNoticeVersion: pair.version };
       case 'PdfNoticeSent':
-        return { ...pair, noticeAsked: null };
+        return { ...pair, pendingNoticeVersion: null };
       case 'PdfLanguageSet':
         return { ...pair, language: event.language };
     }
@@ -249,7 +256,7 @@ const validUntil = ({ until, expiresAt }: PdfPassword): Instant =>
   Math.min(until ?? Number.POSITIVE_INFINITY, expiresAt ?? Number.POSITIVE_INFINITY);
 
 const regularPasswords = ({ passwords }: PdfPair): PdfPassword[] =>
-  passwords.filter(({ rivals }) => rivals === undefined);
+  passwords.filter(({ supersededIndex }) => supersededIndex === undefined);
 
 /**
  * The pair without the passwords that were used on the other side of a partition. `password` is that of a message or
@@ -257,12 +264,12 @@ const regularPasswords = ({ passwords }: PdfPair): PdfPassword[] =>
  */
 export function pairVisibleTo(pair: PdfPair, password: number | undefined): PdfPair {
   const superseded = pair.passwords.find(
-    ({ version, rivals }) => version === password && rivals !== undefined,
+    ({ version, supersededIndex }) => version === password && supersededIndex !== undefined,
   );
   return {
     ...pair,
     passwords: superseded
-      ? [superseded, ...regularPasswords(pair).slice(superseded.rivals)]
+      ? [superseded, ...regularPasswords(pair).slice(superseded.supersededIndex)]
       : regularPasswords(pair),
   };
 }
@@ -279,12 +286,12 @@ export function replyPasswords(pair: PdfPair, writtenAt: Instant): readonly PdfP
   const chosenIndex = pair.passwords.findLastIndex(({ origin }) => origin === 'chosen');
   return pair.passwords
     .slice(Math.max(chosenIndex, 0))
-    .filter((password) => password.rivals !== undefined || validUntil(password) > writtenAt)
+    .filter((password) => password.supersededIndex !== undefined || validUntil(password) > writtenAt)
     .reverse();
 }
 
 /** When the partner chose the password that now applies to this older message, or null if its original password applies. */
-export function chosenSince(pair: PdfPair, writtenAt: Instant, at: Instant): Instant | null {
+export function findChosenPasswordTime(pair: PdfPair, writtenAt: Instant, at: Instant): Instant | null {
   const current = currentPassword(pair, at);
   return current?.origin === 'chosen' && current.since > writtenAt ? current.since : null;
 }
@@ -303,6 +310,8 @@ export function isSessionValid(
   const password = passwords.find(({ version }) => version === session.password);
   if (!password) return false;
   return (
-    password.rivals !== undefined || validUntil(password) > at || validUntil(password) <= session.openedAt
+    password.supersededIndex !== undefined ||
+    validUntil(password) > at ||
+    validUntil(password) <= session.openedAt
   );
 }

@@ -82,8 +82,8 @@ export const repliesInWebmail = ({ singleSignIn, secondFactor }: PdfPolicy): boo
   singleSignIn === true && secondFactor === 'none';
 
 /** Earlier releases reject these settings, so they are kept only while they are on. */
-export const omitUnusedSettings = ({ readOnline, singleSignIn, ...others }: PdfPolicy): PdfPolicy => ({
-  ...others,
+export const omitUnusedSettings = ({ readOnline, singleSignIn, ...rest }: PdfPolicy): PdfPolicy => ({
+  ...rest,
   ...(readOnline && { readOnline }),
   ...(singleSignIn && { singleSignIn }),
 });
@@ -109,7 +109,7 @@ const READ_ONLINE_SCHEMA = 3;
 const CURRENT_SCHEMA = 4;
 
 /** A policy without the newer settings can still be set during a rolling upgrade. */
-function oldestVersion({ delivery, singleSignIn, readOnline }: PdfPolicy): number {
+function oldestSchemaVersion({ delivery, singleSignIn, readOnline }: PdfPolicy): number {
   if (delivery === 'sms' || singleSignIn === true) return CURRENT_SCHEMA;
   return readOnline === undefined ? DIGITS_SCHEMA : READ_ONLINE_SCHEMA;
 }
@@ -122,9 +122,9 @@ export const pdfPolicySetting = defineSetting({
   schema: pdfPolicySchema,
   initial: DEFAULT_PDF_POLICY,
   normalise: omitUnusedSettings,
-  refusal: findRefusal,
+  validate: findRefusal,
   restore: (stored) => pdfPolicySchema.parse(stored),
-  versions: { newest: CURRENT_SCHEMA, oldestFor: oldestVersion },
+  versions: { newest: CURRENT_SCHEMA, oldestFor: oldestSchemaVersion },
   admin: {
     change: {
       name: 'pdf.setPolicy',

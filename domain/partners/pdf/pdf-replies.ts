@@ -25,7 +25,7 @@ export type PdfReplyEvent = { readonly type: 'PdfReplySent' } & PdfReply;
 
 /** State: all replies, oldest first. */
 export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly PdfReply[]> = {
-  zero: [],
+  initialState: [],
   schemas: { PdfReplySent: 1 },
 
   decide({ submission, spoolId, attachments, sizeBytes, at }, replies) {

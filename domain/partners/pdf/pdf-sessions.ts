@@ -23,7 +23,7 @@ export type PdfSessionEnded = Timed<{ type: 'PdfSessionEnded'; session: string; 
 
 /** State: the ended sessions that have not yet expired. */
 export const pdfSessionsDecider: Decider<EndPdfSession, PdfSessionEnded, readonly PdfSessionEnded[]> = {
-  zero: [],
+  initialState: [],
   decide: ({ session, expiresAt, at }, ended) =>
     ended.some((entry) => entry.session === session)
       ? accept()

@@ -13,18 +13,18 @@ export interface PdfSubjectCommands {
 
 export const NO_PDF_COMMANDS: PdfSubjectCommands = { password: null, reset: false };
 
-export function parsePdfCommands(subject: string, words: PdfPolicy['commands']): PdfSubjectCommands {
+export function parsePdfCommands(subject: string, keywords: PdfPolicy['commands']): PdfSubjectCommands {
   let { password, reset } = NO_PDF_COMMANDS;
   for (const text of textsInBraces(subject)) {
     const [word = '', ...rest] = text.split('=');
     const name = word.trim().toLowerCase();
-    if (name === words.reset && rest.length === 0) reset = true;
-    if (name === words.password && rest.length > 0) password = rest.join('=').trim();
+    if (name === keywords.reset && rest.length === 0) reset = true;
+    if (name === keywords.password && rest.length > 0) password = rest.join('=').trim();
   }
   return { password: password === '' ? null : password, reset };
 }
 
 /** The commands to strip from a subject. A trailing `=` also strips the argument. */
-export function pdfCommandWords(words: PdfPolicy['commands']): string[] {
-  return [words.reset, `${words.password}=`];
+export function pdfCommandWords(keywords: PdfPolicy['commands']): string[] {
+  return [keywords.reset, `${keywords.password}=`];
 }

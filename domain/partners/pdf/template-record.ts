@@ -85,14 +85,9 @@ export type TemplateEvent = Timed<
 >;
 
 /** The form in which a template is stored. Older versions can read it unless it uses one of these fields. */
-export function omitEmptyFields({
-  contact,
-  webmailUrl,
-  portalUrl,
-  ...others
-}: TemplateRecord): TemplateRecord {
+export function omitEmptyFields({ contact, webmailUrl, portalUrl, ...rest }: TemplateRecord): TemplateRecord {
   return {
-    ...others,
+    ...rest,
     ...(contact && Object.values(contact).some((value) => value !== '') && { contact }),
     ...(webmailUrl && { webmailUrl }),
     ...(portalUrl && { portalUrl }),
@@ -106,9 +101,9 @@ export const templateDecider: Decider<
   TemplateRecord | null,
   'malformed' | 'unknown'
 > = {
-  zero: null,
+  initialState: null,
   schemas: { PdfTemplateSet: 2, PdfTemplateRemoved: 1 },
-  schemaOf(event) {
+  minSchemaVersion(event) {
     if (event.type !== 'PdfTemplateSet') return 1;
     const { contact, webmailUrl, portalUrl } = event.template;
     return (contact ?? webmailUrl ?? portalUrl) === undefined ? 1 : 2;

@@ -10,6 +10,7 @@ import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 export interface PdfTexts {
   readonly coverTitle: string;
   readonly cover: string;
+  /** The title and text of the last page. */
   readonly lastTitle: string;
   readonly last: string;
   readonly replyButton: string;
@@ -47,5 +48,7 @@ export interface TextValues {
 export const fillText = (text: string, { sender, ...values }: TextValues): string =>
   fillPlaceholders(text, {
     sender,
-    ...Object.fromEntries(Object.entries(values).map(([word, value]) => [word, isolateBidi(value)])),
+    ...Object.fromEntries(
+      Object.entries(values).map(([placeholder, value]) => [placeholder, isolateBidi(value)]),
+    ),
   });

@@ -14,7 +14,7 @@ export type NumberSource =
 export function findNumberSource(
   { directoryAttribute, defaultCountry }: SmsSettings,
   record: PhoneRecord | null,
-  { attributes, unknown }: UserFacts,
+  { attributes, unknown: isLookupPending }: UserFacts,
 ): NumberSource {
   const stored = record && ({ kind: 'record', record, country: record.country } as const);
   if (stored && record.givenBy === null) return stored;
@@ -22,11 +22,11 @@ export function findNumberSource(
     .flatMap(([name, values]) => (name.toLowerCase() === directoryAttribute.toLowerCase() ? values : []))
     .flatMap((text) => parsePhoneNumber(text, defaultCountry) ?? []);
   if (number) return { kind: 'directory', number, country: countryCodeOf(number) };
-  return stored ?? { kind: unknown ? 'directory-pending' : 'no-number' };
+  return stored ?? { kind: isLookupPending ? 'directory-pending' : 'no-number' };
 }
 
 /** The record if only other senders have given its number. Using it would let them redirect this sender's messages. */
-export function recordFromOtherSenders(source: NumberSource, sender: string | null): PhoneRecord | null {
+export function findRecordFromOtherSenders(source: NumberSource, sender: string | null): PhoneRecord | null {
   if (source.kind !== 'record' || source.record.givenBy === null) return null;
   return sender !== null && source.record.senders.includes(addressKey(sender)) ? null : source.record;
 }

@@ -5,13 +5,13 @@ import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 /** Country codes are prefix-free: those that do not have one or two digits have three. */
 const COUNTRY_CODE = /^(?:[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|[2-9]\d\d)/;
 /** Countries in which a leading zero is part of the number. */
-const KEEPS_ZERO = ['39', '225', '229', '241', '242', '378'];
+const LEADING_ZERO_COUNTRIES = ['39', '225', '229', '241', '242', '378'];
 /** Countries in which mobile numbers are written without a trunk prefix. */
-const NO_TRUNK_PREFIX = ['1', '30', '34', '39', '45', '47', '48', '65', '351', '352', '420', '852'];
+const NO_TRUNK_PREFIX_COUNTRIES = ['1', '30', '34', '39', '45', '47', '48', '65', '351', '352', '420', '852'];
 /** The trunk prefixes other than `0`. */
 const TRUNK_PREFIX: Readonly<Record<string, RegExp>> = { 1: /^1/, 36: /^06/ };
 /** The possible lengths of a mobile number without its prefix, which reveal a lost digit or a repeated country code. */
-const LENGTHS: Readonly<Record<string, readonly number[]>> = {
+const NATIONAL_LENGTHS: Readonly<Record<string, readonly number[]>> = {
   1: [10],
   30: [10],
   31: [9],
@@ -44,15 +44,15 @@ export function parsePhoneNumber(text: string, defaultCountry: string | null): s
   const country = prefix ? countryCodeOf(`+${digits}`) : defaultCountry;
   if (!country) return null;
   // Otherwise `41791234567` would get a second country code.
-  if (!prefix && !digits.startsWith('0') && !NO_TRUNK_PREFIX.includes(country)) return null;
+  if (!prefix && !digits.startsWith('0') && !NO_TRUNK_PREFIX_COUNTRIES.includes(country)) return null;
   const nationalDigits = prefix ? digits.slice(country.length) : digits;
   // As in `+41 (0)79 …`.
-  const national = KEEPS_ZERO.includes(country)
+  const national = LEADING_ZERO_COUNTRIES.includes(country)
     ? nationalDigits
     : nationalDigits.replace(TRUNK_PREFIX[country] ?? /^0/, '');
   const { length } = national;
-  const isComplete =
-    LENGTHS[country]?.includes(length) ?? (length >= 7 && length <= (prefix ? 15 - country.length : 11));
+  const lengthMax = prefix ? 15 - country.length : 11; // E.164 allows 15 digits in total.
+  const isComplete = NATIONAL_LENGTHS[country]?.includes(length) ?? (length >= 7 && length <= lengthMax);
   return isComplete ? `+${country}${national}` : null;
 }
 

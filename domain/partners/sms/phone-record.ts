@@ -34,7 +34,7 @@ export const phoneRecordDecider: Decider<
   PhoneRecord | null,
   'already-known' | 'unknown'
 > = {
-  zero: null,
+  initialState: null,
   schemas: { PhoneNumberSet: 1, PhoneNumberRemoved: 1 },
 
   decide(command, record) {

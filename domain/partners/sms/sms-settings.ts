@@ -110,7 +110,7 @@ export const smsSetting = defineSetting({
     settings,
     secret: settings.provider && needsSecret(settings.provider) ? secret : null,
   }),
-  refusal({ settings: { provider }, secret }) {
+  validate({ settings: { provider }, secret }) {
     if (provider === null) return null;
     if (!REQUIRED_PLACEHOLDERS.every((placeholder) => placeholder.test(joinTemplates(provider))))
       return 'sms-placeholder-missing';

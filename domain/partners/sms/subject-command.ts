@@ -10,11 +10,11 @@ import { allowsCountry, type NumberRules } from './sms-settings.ts';
 /** In the form that `removeCommands` expects. */
 export const SMS_COMMAND_WORDS: readonly string[] = [SMS_WORD, '[sms:]'];
 
-type Unusable = { readonly kind: 'invalid' | 'country-not-allowed' };
+type UnusableNumber = { readonly kind: 'invalid' | 'country-not-allowed' };
 
 /** The outcome of the command. `kept`: another number is known, which `number` shows masked. */
 export type NumberOutcome =
-  | Unusable
+  | UnusableNumber
   | { readonly kind: 'ambiguous' | 'unavailable' }
   | { readonly kind: 'stored' | 'kept'; readonly recipient: string; readonly number: string };
 
@@ -22,7 +22,7 @@ export type NumberOutcome =
 export function parseSubjectNumber(
   subject: string,
   rules: NumberRules,
-): { readonly kind: 'number'; readonly number: string } | Unusable | null {
+): { readonly kind: 'number'; readonly number: string } | UnusableNumber | null {
   const braced = textsInBraces(subject).flatMap((text) => /^sms\s*=(.*)$/is.exec(text)?.[1] ?? []);
   const bracketed = findCommandCandidates(subject).includes('[sms:]')
     ? [...subject.matchAll(/[[［,]\s*sms\s*:([^[\]［］,]*)/gi)].map(([, text = '']) => text)

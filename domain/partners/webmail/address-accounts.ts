@@ -26,7 +26,7 @@ export function currentAccount(accounts: Accounts): WebmailAccount {
     choosePreferred(accounts.filter(isCandidate)) ??
     open.find(({ isSelfRegistered }) => !isSelfRegistered) ??
     visibleAccounts(accounts.filter((account) => !isOpen(account)))[0] ??
-    webmailAccountDecider.zero
+    webmailAccountDecider.initialState
   );
 }
 

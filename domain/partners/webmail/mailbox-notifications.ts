@@ -20,8 +20,11 @@ interface Notification {
   readonly at: Instant;
 }
 
-/** Records a notification to the mailbox's owner. `everyMs` is the minimum interval between two of a kind. */
-export type NotificationCommand = { readonly type: 'TellPartner'; readonly everyMs: number } & Notification;
+/** Records a notification to the mailbox's owner. `minIntervalMs` is the minimum interval between two of a kind. */
+export type NotificationCommand = {
+  readonly type: 'NotifyRecipient';
+  readonly minIntervalMs: number;
+} & Notification;
 export type NotificationEvent = { readonly type: 'WebmailPartnerTold' } & Notification;
 export type MailboxNotifications = Readonly<
   Partial<Record<Notification['what'], Omit<Notification, 'what'>>>
@@ -32,12 +35,12 @@ export const mailboxNotificationsDecider: Decider<
   NotificationEvent,
   MailboxNotifications
 > = {
-  zero: {},
-  decide({ what, item, node, everyMs, at }, notifications) {
+  initialState: {},
+  decide({ what, item, node, minIntervalMs, at }, notifications) {
     const last = notifications[what];
-    if (last && (last.item === item || at < last.at + everyMs)) return accept();
+    if (last && (last.item === item || at < last.at + minIntervalMs)) return accept();
     return accept({ type: 'WebmailPartnerTold', what, item, node, at });
   },
   evolve: (notifications, { what, item, node, at }) => ({ ...notifications, [what]: { item, node, at } }),
-  schemas: { WebmailPartnerTold: 1 }, // legacy name
+  schemas: { WebmailPartnerTold: 1 }, // "Told" means notified (legacy name).
 };

@@ -21,7 +21,7 @@ export interface MessageHeader {
   readonly answerAt?: string;
   /** For a sent reply, the recipients outside the organisation who were left out. */
   readonly leftOut?: string;
-  /** Such a message can be replied to in its mailbox instead. `proof` tells the gateways that this is `address`. */
+  /** Lets the recipient of a PDF reply from the mailbox. `proof` authenticates `address` to the gateways. */
   readonly replyAs?: { readonly address: string; readonly proof: string };
   /** With angle brackets, or empty. */
   readonly messageId: string;

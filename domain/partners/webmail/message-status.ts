@@ -49,9 +49,9 @@ type Confirmation = ServerResponse & {
 
 export type MessageStatusCommand = Timed<
   /** Requests a recall. */
-  | ({ type: 'TakeLetterBack' } & RequestDetails)
+  | ({ type: 'RecallMessage' } & RequestDetails)
   /** Records a server's response to the recall. */
-  | ({ type: 'AnswerForLetter' } & ServerResponse)
+  | ({ type: 'RecordRecallResponse' } & ServerResponse)
   | ({ type: 'WithdrawAccess' } & RequestDetails)
   | ({ type: 'SetExpiry'; untilMs: Instant } & RequestDetails)
   | ({ type: 'ConfirmAccessChange' } & Confirmation)
@@ -74,7 +74,7 @@ interface AccessRequest extends RequestDetails {
   readonly untilMs?: Instant;
   readonly found: Readonly<Record<string, RecallFinding>>;
   /** The combined finding, or null until the servers have responded. */
-  readonly end: RecallFinding | null;
+  readonly outcome: RecallFinding | null;
   /** The gateway that notifies the sender. */
   readonly node: string;
 }
@@ -86,11 +86,11 @@ export interface MessageStatus extends Readonly<Record<AccessChange['action'], A
 }
 
 export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus> = {
-  zero: { recall: null, withdraw: null, expire: null, notifiedBy: {} },
+  initialState: { recall: null, withdraw: null, expire: null, notifiedBy: {} },
   schemas: {
     WebmailLetterRecalled: 1,
     WebmailRecallAnswered: 1,
-    WebmailSenderTold: 1, // legacy name
+    WebmailSenderTold: 1, // "Told" means notified (legacy name).
     WebmailAccessWithdrawn: 1,
     WebmailExpirySet: 1,
     WebmailAccessChangeConfirmed: 1,
@@ -98,9 +98,9 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
 
   decide(command, status) {
     switch (command.type) {
-      case 'TakeLetterBack':
+      case 'RecallMessage':
         return status.recall ? accept() : accept({ ...command, type: 'WebmailLetterRecalled' });
-      case 'AnswerForLetter':
+      case 'RecordRecallResponse':
         return isAwaiting(status.recall, command.server)
           ? accept({ ...command, type: 'WebmailRecallAnswered' })
           : accept();
@@ -144,7 +144,7 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
 };
 
 const isAwaiting = (request: AccessRequest | null, server: string): boolean =>
-  request !== null && request.end === null && request.found[server] === undefined;
+  request !== null && request.outcome === null && request.found[server] === undefined;
 
 function toAccessRequest({
   recipient,
@@ -164,7 +164,7 @@ function toAccessRequest({
     ...(others && { others }),
     at,
     found: {},
-    end: null,
+    outcome: null,
     node: '',
   };
 }
@@ -178,7 +178,7 @@ function withResponse(
   if (!request) return status;
   const found = { ...request.found, [server]: finding };
   const findings = request.servers.map((name) => found[name]);
-  return { ...status, [action]: { ...request, found, end: combineFindings(action, findings), node } };
+  return { ...status, [action]: { ...request, found, outcome: combineFindings(action, findings), node } };
 }
 
 /** A message that was read on any server counts as read. */
@@ -206,15 +206,15 @@ const RESULTS: Readonly<Record<AccessChange['action'], Readonly<Record<RecallFin
 };
 
 /** Null if there is no such request, or a server has yet to respond. */
-function getResult(status: MessageStatus, action: AccessChange['action']): AccessResult | null {
-  const end = status[action]?.end;
-  return end ? RESULTS[action][end] : null;
+function getRequestResult(status: MessageStatus, action: AccessChange['action']): AccessResult | null {
+  const outcome = status[action]?.outcome;
+  return outcome ? RESULTS[action][outcome] : null;
 }
 
 /** The result that permanently removed the message, if any. Further requests change nothing. */
 export function getFinalResult(status: MessageStatus): AccessResult | null {
-  const recalled = getResult(status, 'recall');
-  return recalled === 'taken-back' ? recalled : getResult(status, 'withdraw');
+  const recalled = getRequestResult(status, 'recall');
+  return recalled === 'taken-back' ? recalled : getRequestResult(status, 'withdraw');
 }
 
 /** The result for all of a recipient's copies, or null until each has one. */
@@ -222,6 +222,6 @@ export function combinedResult(
   copies: readonly MessageStatus[],
   action: AccessChange['action'],
 ): AccessResult | null {
-  const results = copies.map((status) => getFinalResult(status) ?? getResult(status, action));
+  const results = copies.map((status) => getFinalResult(status) ?? getRequestResult(status, action));
   return results.includes(null) ? null : (ACCESS_RESULTS.find((result) => results.includes(result)) ?? null);
 }

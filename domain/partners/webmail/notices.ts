@@ -84,7 +84,7 @@ export function twoFactorRemovedNotice(
 }
 
 /** Explains how a code opens the message, or returns null if none does. */
-function codeText(language: Language, signIn: readonly SignInMethod[] = []): string | null {
+function describeCodeSignIn(language: Language, signIn: readonly SignInMethod[] = []): string | null {
   const method = signIn.find((candidate) => candidate !== 'password');
   return method === undefined ? null : noticeTexts(language)(`signIn.by.${method}`);
 }
@@ -107,7 +107,7 @@ export function newMessageNotice(
     buttons: [{ label: t('buttons.readMessage'), url: link }],
   };
   const warning = t('newMessage.replyWarning');
-  const code = codeText(language, input.signIn);
+  const code = describeCodeSignIn(language, input.signIn);
   if (code !== null) return { ...opening, details: `${code}\n\n${t('newMessage.unknownSender')} ${warning}` };
   if (password === 'own') return { ...opening, details: `${t('newMessage.signIn')} ${warning}` };
   const channelKey = password === 'sms' ? 'newMessage.passwordBySms' : 'newMessage.passwordSeparately';
@@ -188,7 +188,7 @@ export function linkedFilesText(
     link,
     ...listed,
     ...(count > 0 ? [`• ${t('linkedFiles.more', { count })}`] : []),
-    codeText(language, signIn) ??
+    describeCodeSignIn(language, signIn) ??
       (sender === null
         ? t(isInPdf ? 'linkedFiles.pdfSignIn' : 'linkedFiles.signIn')
         : t('linkedFiles.firstSignIn', { address, sender })),

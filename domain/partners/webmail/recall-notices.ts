@@ -43,7 +43,7 @@ export interface Receipt {
 }
 
 /** Whether the recipient can still open the message. */
-export const leavesAccess = (kind: ReceiptKind): boolean =>
+export const isStillAccessible = (kind: ReceiptKind): boolean =>
   kind === 'read' || kind === 'was-read' || kind === 'expiry-set';
 
 /** Reports to the sender what happened to a message. */

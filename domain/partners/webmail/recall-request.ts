@@ -10,8 +10,8 @@ const REQUEST = `(?:can|could|would) you|i (?:want|need|would like) to|i['’]d 
 /** In German and Dutch the object comes before the verb. */
 const OBJECT = '(?:(?:diese|die|meine|dit|het|deze|de|mijn) )?(?:nachricht|bericht|(?:e-?)?mail)';
 const PLEASE = `please|pls|kindly|bitte|graag|alstublieft|svp|veuillez|merci de|s['’]il vous pla[iî]t`;
-const TAKE_BACK = String.raw`take\s+(?:(?:it|this|that|(?:this|that|the|my)\s+(?:message|e-?mail))\s+)?back`;
-const VERB = `${TAKE_BACK}|recall|zurück ?(?:holen|rufen)|terughalen|intrekken|reprendre|rappeler`;
+const TAKE_BACK_PHRASE = String.raw`take\s+(?:(?:it|this|that|(?:this|that|the|my)\s+(?:message|e-?mail))\s+)?back`;
+const VERB = `${TAKE_BACK_PHRASE}|recall|zurück ?(?:holen|rufen)|terughalen|intrekken|reprendre|rappeler`;
 const WITHDRAW = `withdraw|revoke|(?:den )?zugriff (?:bitte )?(?:entziehen|sperren)|(?:de )?toegang (?:intrekken|blokkeren)|(?:retirer|révoquer) l['’]accès`;
 const EXPIRE = String.raw`(?:expires?|expirer|expiry|ablauf|vervalt|vervallen)[\s:=]*(?:(?:in|after|nach|na|over|dans|après) )?(?<days>[1-9]\d{0,3})(?:\s*(?:d|days?|tage?n?|dag(?:en)?|jours?)|(?=[ \t]*(?:[.!]?\s*$|[.!]?[ \t]*[\r\n])))`;
 const ANY_REQUEST = new RegExp(

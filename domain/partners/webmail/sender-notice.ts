@@ -6,7 +6,7 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { contentExplanation } from '#domain/partners/notices/content-explanation.ts';
+import { formatContentExplanation } from '#domain/partners/notices/content-explanation.ts';
 import { formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { type NumberOutcome, numberOutcomeText } from '#domain/partners/sms/subject-command.ts';
@@ -37,7 +37,7 @@ type Outcome =
 
 export type NoticePassword =
   /** The notice contains the password. `isRenewed`: it replaces an earlier one. */
-  | { readonly kind: 'told'; readonly text: string; readonly isRenewed: boolean }
+  | { readonly kind: 'disclosed'; readonly text: string; readonly isRenewed: boolean }
   /** The recipient already has the password, or gets it another way. `stated`: the sender gave it in the subject. */
   | { readonly kind: 'known' | 'pdf' | 'code' | 'given' | 'messenger' | 'sms' | 'chosen' | 'stated' };
 
@@ -50,7 +50,7 @@ export interface SenderNotice {
   readonly timeZone?: string;
   readonly recipients: readonly { readonly address: string; readonly outcome: RecipientOutcome }[];
   /** Why the password given in the subject was rejected. */
-  readonly stated: PasswordProblem | null;
+  readonly subjectPasswordProblem: PasswordProblem | null;
   /** The outcome for a mobile number in the subject. */
   readonly numberOutcome?: NumberOutcome | null;
   /** The custom text of the sender's mail domain. */
@@ -74,11 +74,11 @@ export interface RecallOffer {
   readonly expiresAt: string | null;
 }
 
-export function senderNotice(notice: SenderNotice): NoticeContent & { readonly fromName: string } {
+export function buildSenderNotice(notice: SenderNotice): NoticeContent & { readonly fromName: string } {
   const { language, writtenAt: date, recall, expiryProblem } = notice;
   const t = noticeTexts(language);
   const subject = truncate(notice.subject);
-  const { pdfPasswords, mailboxPasswords } = disclosedPasswords(notice);
+  const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
   const hasPasswords = pdfPasswords.length + mailboxPasswords.length > 0;
   const recipients = [
     notice.recipients.map(({ address, outcome }) => recipientText(notice, address, outcome)).join('\n\n'),
@@ -87,7 +87,9 @@ export function senderNotice(notice: SenderNotice): NoticeContent & { readonly f
     ...(pdfPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
     ...(mailboxPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
     ...(notice.numberOutcome ? [numberOutcomeText(language, notice.numberOutcome)] : []),
-    ...(notice.stated ? [t(`sender.subjectPasswordRejected.${notice.stated}`)] : []),
+    ...(notice.subjectPasswordProblem
+      ? [t(`sender.subjectPasswordRejected.${notice.subjectPasswordProblem}`)]
+      : []),
     ...(expiryProblem ? [t(`recallOffer.expiryProblems.${expiryProblem}`)] : []),
     ...(recall ? recallTexts(language, recall) : []),
   ].join('\n\n');
@@ -112,7 +114,7 @@ export function senderNotice(notice: SenderNotice): NoticeContent & { readonly f
 
 function contentTexts({ language, findings = [], pausedUntilMs, timeZone = 'UTC' }: SenderNotice): string[] {
   if (findings.length === 0) return [];
-  const explanation = contentExplanation(language, findings);
+  const explanation = formatContentExplanation(language, findings);
   if (pausedUntilMs === undefined) return [explanation];
   const time = formatZonedTime(pausedUntilMs, language, timeZone);
   return [explanation, noticeTexts(language)('content.pause', { time })];
@@ -129,14 +131,14 @@ function recallTexts(language: Language, { links, parts, expiresAt }: RecallOffe
   ];
 }
 
-type DisclosedPassword = Extract<NoticePassword, { kind: 'told' }>;
+type DisclosedPassword = Extract<NoticePassword, { kind: 'disclosed' }>;
 
-function disclosedPasswords({ recipients }: SenderNotice): {
+function listDisclosedPasswords({ recipients }: SenderNotice): {
   pdfPasswords: DisclosedPassword[];
   mailboxPasswords: DisclosedPassword[];
 } {
   const isDisclosed = (password: NoticePassword | undefined): password is DisclosedPassword =>
-    password?.kind === 'told';
+    password?.kind === 'disclosed';
   const passwordsByKind = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
     recipients.flatMap(({ outcome }) => (outcome.kind === kind ? [outcome.password] : []));
   const filePasswords = recipients.map(({ outcome }) => outcome.files);
@@ -193,7 +195,7 @@ function outcomeText(language: Language, outcome: RecipientOutcome, timeZone?: s
 
 function passwordText(language: Language, password: NoticePassword): string {
   const t = noticeTexts(language);
-  if (password.kind !== 'told') return t(`sender.passwordIs.${password.kind}`);
+  if (password.kind !== 'disclosed') return t(`sender.passwordIs.${password.kind}`);
   const text = t('sender.password', { password: password.text });
   const spoken = groupDigits(password.text);
   return spoken === null ? text : `${text}\n    ${t('sender.readOut', { spoken })}`;

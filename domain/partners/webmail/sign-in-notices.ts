@@ -8,7 +8,7 @@ const SMS_CHARS_MAX = 160;
 const ORGANISATION_CHARS_MAX = 40;
 
 /** The last line lets a phone offer the code only on this host (WICG, Origin-bound one-time codes delivered via SMS). */
-export function codeSms(
+export function formatCodeSms(
   language: Language,
   {
     code,

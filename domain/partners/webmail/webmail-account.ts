@@ -146,11 +146,11 @@ export interface WebmailAccount {
   readonly reminders: number;
   readonly closed: { readonly by: ClosedBy; readonly at: Instant } | null;
   /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
-  readonly untold: number | null;
+  readonly unpublishedVersion: number | null;
   /** The version of the last change that the partner was notified of. */
-  readonly told: number; // legacy name
+  readonly publishedVersion: number;
   /** The version at which 2FA was last removed, or 0. A second factor set up before then is void. */
-  readonly secondRemoved: number;
+  readonly twoFactorRemovedVersion: number;
   /** The partner's choice, or null for the language of the sender's mail domain. */
   readonly language: Language | null;
   /** The stream version. */
@@ -169,7 +169,7 @@ export const webmailAccountDecider: Decider<
   WebmailAccount,
   WebmailAccountRefusal
 > = {
-  zero: {
+  initialState: {
     status: 'absent',
     address: '',
     name: '',
@@ -189,9 +189,9 @@ export const webmailAccountDecider: Decider<
     isSuperseded: false,
     reminders: 0,
     closed: null,
-    untold: null,
-    told: 0, // legacy name
-    secondRemoved: 0,
+    unpublishedVersion: null,
+    publishedVersion: 0,
+    twoFactorRemovedVersion: 0,
     language: null,
     version: 0,
   },
@@ -205,12 +205,12 @@ export const webmailAccountDecider: Decider<
     WebmailLanguageSet: 1,
     WebmailSecondStepRemoved: 1,
     WebmailAccountClosed: 1,
-    WebmailChangeTold: 1, // legacy name
+    WebmailChangeTold: 1, // "Told" means notified (legacy name).
     WebmailAccountErased: 1,
     WebmailAccountSuperseded: 1,
     WebmailAccountDiscarded: 1,
   },
-  schemaOf: (event) => ('lock' in event && event.lock === null ? 2 : 1),
+  minSchemaVersion: (event) => ('lock' in event && event.lock === null ? 2 : 1),
 
   decide(command, account) {
     const { at } = command;
@@ -244,7 +244,7 @@ export const webmailAccountDecider: Decider<
         );
       // Record the notification regardless of the account's current status.
       case 'RecordWebmailChangeTold':
-        if (account.untold !== command.change) return accept();
+        if (account.unpublishedVersion !== command.change) return accept();
         return accept({ type: 'WebmailChangeTold', change: command.change, at });
     }
     if (account.status !== 'open') return refuse('unknown');
@@ -308,8 +308,8 @@ export const webmailAccountDecider: Decider<
           isSuperseded: false,
           closed: null,
           // An invitation needs the mailbox to exist. Otherwise the first message creates it.
-          untold: invitedUntil === null ? null : version,
-          told: version, // legacy name
+          unpublishedVersion: invitedUntil === null ? null : version,
+          publishedVersion: version,
         };
       }
       case 'WebmailAccountReopened':
@@ -326,7 +326,7 @@ export const webmailAccountDecider: Decider<
           ...(!hasPassword(account) && { firstPassword: version }),
           isSelfRegistered: false,
           handedOver: event.by === 'operator',
-          untold: version,
+          unpublishedVersion: version,
         };
       }
       case 'WebmailPasswordChosen':
@@ -338,7 +338,7 @@ export const webmailAccountDecider: Decider<
       case 'WebmailLanguageSet':
         return { ...account, language: event.language };
       case 'WebmailSecondStepRemoved':
-        return { ...account, secondRemoved: version, untold: version };
+        return { ...account, twoFactorRemovedVersion: version, unpublishedVersion: version };
       case 'WebmailAccountClosed': {
         const { by, at } = event;
         return {
@@ -346,7 +346,7 @@ export const webmailAccountDecider: Decider<
           status: 'closed',
           closed: { by, at },
           invitedUntil: null,
-          untold: version,
+          unpublishedVersion: version,
         };
       }
       case 'WebmailAccountSuperseded':
@@ -355,9 +355,13 @@ export const webmailAccountDecider: Decider<
         return { ...account, ...pickNames(event), status: 'closed' };
       case 'WebmailAccountErased': {
         const { address, name, suffix } = account; // The webmail servers must be updated.
-        const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
+        const pending = {
+          publicKey: event.publicKey,
+          twoFactorRemovedVersion: version,
+          unpublishedVersion: version,
+        };
         return {
-          ...webmailAccountDecider.zero,
+          ...webmailAccountDecider.initialState,
           ...pending,
           status: 'closed',
           address,
@@ -367,7 +371,9 @@ export const webmailAccountDecider: Decider<
         };
       }
       case 'WebmailChangeTold':
-        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
+        return event.change === account.unpublishedVersion
+          ? { ...account, unpublishedVersion: null, publishedVersion: event.change }
+          : account;
     }
   },
 };

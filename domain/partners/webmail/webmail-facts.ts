@@ -18,11 +18,11 @@ export interface WebmailFacts {
 
 interface WebmailFactsInput {
   readonly sender: string | null;
-  readonly senderIsOurs: boolean;
+  readonly isSenderInternal: boolean;
   readonly zone: Zone;
   readonly account: WebmailAccount;
   readonly policy: WebmailPolicy;
-  readonly servers: number;
+  readonly serverCount: number;
   readonly receivedAt: Instant;
 }
 
@@ -31,12 +31,12 @@ export function computeWebmailFacts(input: WebmailFactsInput): WebmailFacts {
 }
 
 function findUnavailableReason(input: WebmailFactsInput): Reason {
-  const { sender, senderIsOurs, zone, policy, servers, account, receivedAt } = input;
-  if (servers === 0) return reason('cause.noWebmailServer');
+  const { sender, isSenderInternal, zone, policy, serverCount, account, receivedAt } = input;
+  if (serverCount === 0) return reason('cause.noWebmailServer');
   if (policy.url === null) return reason('cause.noWebmailUrl');
   if (sender === null) return reason('cause.noSenderForPassword');
   // The connection proves that the sender is internal; only internal users can create accounts.
-  if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
+  if (zone !== 'inside' || !isSenderInternal) return reason('cause.senderNotInternal');
   // Messages that waited for an expired invitation bounce or use another method. A later message starts a new
   // invitation.
   const expiredAt = account.closed?.by === 'gateway' ? account.closed.at : 0;

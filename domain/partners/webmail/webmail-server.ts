@@ -33,10 +33,10 @@ export type WebmailServerEvent = Timed<
   { type: 'WebmailServerAdded'; server: WebmailServerDetails } | { type: 'WebmailServerRemoved' }
 >;
 
-/** `here`: the server has been added and not removed. */
+/** `active`: the server has been added and not removed. */
 export type WebmailServer =
   | { readonly status: 'absent' | 'removed' }
-  | { readonly status: 'here'; readonly server: WebmailServerDetails; readonly since: Instant };
+  | { readonly status: 'active'; readonly server: WebmailServerDetails; readonly since: Instant };
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 
@@ -46,14 +46,14 @@ export const webmailServerDecider: Decider<
   WebmailServer,
   'already-there' | 'unknown' | 'malformed-name'
 > = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: { WebmailServerAdded: 1, WebmailServerRemoved: 1 },
 
   decide(command, state) {
     const { at } = command;
     if (command.type === 'RemoveWebmailServer')
-      return state.status === 'here' ? accept({ type: 'WebmailServerRemoved', at }) : refuse('unknown');
-    if (state.status === 'here' && command.type === 'AddWebmailServer') return refuse('already-there');
+      return state.status === 'active' ? accept({ type: 'WebmailServerRemoved', at }) : refuse('unknown');
+    if (state.status === 'active' && command.type === 'AddWebmailServer') return refuse('already-there');
     if (!NAME.test(command.name)) return refuse('malformed-name');
     const { host, port, fingerprint, secret, certificate, key } = command.server;
     return accept({
@@ -65,6 +65,6 @@ export const webmailServerDecider: Decider<
 
   evolve: (_state, event) =>
     event.type === 'WebmailServerAdded'
-      ? { status: 'here', server: event.server, since: event.at }
+      ? { status: 'active', server: event.server, since: event.at }
       : { status: 'removed' },
 };

@@ -41,8 +41,8 @@ export interface RevokedSerial {
   readonly notAfter: Instant;
 }
 
-/** A linked list: `line` is the newest CRL entry, and `before` holds the earlier ones. */
-export type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
+/** A linked list: `entry` is the newest CRL entry, and `previous` holds the earlier ones. */
+export type RevokedList = { readonly entry: RevokedSerial; readonly previous: RevokedList } | null;
 
 export type CaCommand = Timed<
   | ({ type: 'CreateAuthority' } & CaDetails)
@@ -97,7 +97,7 @@ export type CertificateAuthority =
     };
 
 export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     AuthorityCreated: 2,
     SerialRevoked: 1,
@@ -106,7 +106,7 @@ export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefu
     AuthorityKeyRemoved: 1,
     AuthorityKeyLent: 1,
   },
-  schemaOf: (event) => {
+  minSchemaVersion: (event) => {
     if (event.type === 'AuthorityCreated') return event.purpose ? 2 : 1;
     return event.type === 'CrlIssued' && event.der === undefined ? 2 : 1;
   },
@@ -150,13 +150,13 @@ export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefu
     switch (event.type) {
       case 'SerialRevoked': {
         const { serial, reason, notAfter, at } = event;
-        const line = { serial, reason, notAfter, revokedAt: at };
-        return { ...ca, revoked: { line, before: ca.revoked }, crlIsDue: true };
+        const entry = { serial, reason, notAfter, revokedAt: at };
+        return { ...ca, revoked: { entry, previous: ca.revoked }, crlIsDue: true };
       }
       case 'SerialsRevoked': {
         const { serials, reason, at: revokedAt } = event;
         const revoked = serials.reduce<RevokedList>(
-          (before, serial) => ({ line: { ...serial, reason, revokedAt }, before }),
+          (previous, serial) => ({ entry: { ...serial, reason, revokedAt }, previous }),
           ca.revoked,
         );
         return { ...ca, revoked, crlIsDue: true };
@@ -197,12 +197,12 @@ export const countRevoked = (ca: CertificateAuthority): number =>
 /** In the order of revocation. */
 export function revokedEntries(list: RevokedList): RevokedSerial[] {
   const entries: RevokedSerial[] = [];
-  for (let node = list; node; node = node.before) entries.push(node.line);
+  for (let node = list; node; node = node.previous) entries.push(node.entry);
   return entries.reverse();
 }
 
 function pickCaDetails(source: CaDetails): CaDetails {
   const { authorityId, purpose, keyId, der, sha256, subject, notAfter, crlUrl } = source;
-  const facts = { authorityId, keyId, der, sha256, subject, notAfter, crlUrl };
-  return purpose === undefined ? facts : { ...facts, purpose };
+  const details = { authorityId, keyId, der, sha256, subject, notAfter, crlUrl };
+  return purpose === undefined ? details : { ...details, purpose };
 }

@@ -62,9 +62,9 @@ export const certificateProfileDecider: Decider<
   CertificateProfile | null,
   'validity-out-of-range'
 > = {
-  zero: null,
+  initialState: null,
   schemas: { CertificateProfileSet: 2, CertificateProfileRemoved: 1 },
-  schemaOf: (event) => (event.type === 'CertificateProfileSet' && event.profile.postQuantum ? 2 : 1),
+  minSchemaVersion: (event) => (event.type === 'CertificateProfileSet' && event.profile.postQuantum ? 2 : 1),
 
   decide(command, current) {
     const { at } = command;

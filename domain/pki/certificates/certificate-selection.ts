@@ -29,7 +29,7 @@ export interface CandidateChoice<C extends Candidate> {
   /** Usable candidates with a different key, for an operator to resolve. */
   readonly conflicts: readonly C[];
   /** The rejected candidates, each with its reason. */
-  readonly unusable: readonly { readonly candidate: C; readonly why: UnusableReason }[];
+  readonly unusable: readonly { readonly candidate: C; readonly reason: UnusableReason }[];
 }
 
 /**
@@ -43,11 +43,11 @@ export function chooseCandidate<C extends Candidate>(
   isPathValid: (candidate: C) => boolean,
 ): CandidateChoice<C> {
   const usable: C[] = [];
-  const unusable: { candidate: C; why: UnusableReason }[] = [];
+  const unusable: { candidate: C; reason: UnusableReason }[] = [];
   for (const candidate of candidates) {
-    const why = unusableReason(candidate, usage, at, isPathValid);
-    if (why === null) usable.push(candidate);
-    else unusable.push({ candidate, why });
+    const reason = findUnusableReason(candidate, usage, at, isPathValid);
+    if (reason === null) usable.push(candidate);
+    else unusable.push({ candidate, reason });
   }
   const keyFirstSeen = firstSeenByKey(usable);
   const inUse = usable.reduce<C | null>(
@@ -61,7 +61,7 @@ export function chooseCandidate<C extends Candidate>(
   return { inUse, conflicts, unusable };
 }
 
-function unusableReason<C extends Candidate>(
+function findUnusableReason<C extends Candidate>(
   candidate: C,
   usage: 'sign' | 'encrypt',
   at: Instant,
@@ -82,10 +82,10 @@ function precedes(a: Candidate, b: Candidate, keyFirstSeen: ReadonlyMap<string, 
   if (a.trust !== b.trust) return a.trust === 'trusted';
   const trustRecency = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
   const keyOrder = keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
-  const lifetime = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
-  const order = a.trust === 'trusted' ? [trustRecency, -lifetime] : [keyOrder, -lifetime];
-  const first = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);
-  return (first ?? 0) < 0;
+  const lifetimeDifference = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
+  const order = a.trust === 'trusted' ? [trustRecency, -lifetimeDifference] : [keyOrder, -lifetimeDifference];
+  const decidingDifference = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);
+  return (decidingDifference ?? 0) < 0;
 }
 
 function firstSeenByKey(candidates: readonly Candidate[]): Map<string, number> {

@@ -131,7 +131,7 @@ export const certificateDecider: Decider<
   Certificate,
   CertificateRefusal
 > = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     CertificateImported: 1,
     CertificateIssued: 1,

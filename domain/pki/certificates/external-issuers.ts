@@ -119,9 +119,9 @@ export const externalIssuersDecider: Decider<
   ExternalIssuers,
   'unknown' | 'malformed'
 > = {
-  zero: [],
+  initialState: [],
   schemas: { ExternalIssuerSet: 2, ExternalIssuerRemoved: 2 },
-  schemaOf: (event) => (SCHEMA_2_FIELDS.some((field) => field in event) ? 2 : 1),
+  minSchemaVersion: (event) => (SCHEMA_2_FIELDS.some((field) => field in event) ? 2 : 1),
 
   decide(command, issuers) {
     const { domain, group, at } = command;

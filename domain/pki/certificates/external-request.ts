@@ -52,7 +52,7 @@ export type ExternalRequestCommand = Timed<
   | { type: 'EraseExternalRequest' }
   | ({ type: 'RequestExternally' } & RequestForKey)
   /** Defers the request. Rejected unless the current `resume` value equals `expectedResume`. */
-  | ({ type: 'PutOffExternalRequest'; expectedResume: string } & RetryState)
+  | ({ type: 'DeferExternalRequest'; expectedResume: string } & RetryState)
   /** `why` is the reason for the rejection, for operators. */
   | { type: 'RefuseExternalRequest'; why: string }
   | ({ type: 'AnswerExternalRequest' } & IssuerResponse)
@@ -87,9 +87,9 @@ export const externalRequestDecider: Decider<
   ExternalRequestCommand,
   ExternalRequestEvent,
   ExternalRequest,
-  'none-is-waiting' | 'went-on'
+  'none-is-waiting' | 'stale-resume-state'
 > = {
-  zero: { status: 'none' },
+  initialState: { status: 'none' },
   schemas: {
     ExternallyRequested: 2,
     ExternalRequestPutOff: 1,
@@ -97,7 +97,7 @@ export const externalRequestDecider: Decider<
     ExternalRequestAnswered: 1,
     ExternalRequestErased: 1,
   },
-  schemaOf: (event) => ('group' in event ? 2 : 1),
+  minSchemaVersion: (event) => ('group' in event ? 2 : 1),
 
   decide(command, state) {
     const { at } = command;
@@ -109,9 +109,9 @@ export const externalRequestDecider: Decider<
     }
     if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
     switch (command.type) {
-      case 'PutOffExternalRequest': {
+      case 'DeferExternalRequest': {
         const { askAt, why, resume, expectedResume } = command;
-        if (state.resume !== expectedResume) return refuse('went-on'); // Advanced by, say, a message that arrived meanwhile.
+        if (state.resume !== expectedResume) return refuse('stale-resume-state'); // Advanced by, say, a message that arrived meanwhile.
         return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
       }
       case 'RefuseExternalRequest':
@@ -124,7 +124,7 @@ export const externalRequestDecider: Decider<
   },
 
   evolve(state, event) {
-    if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
+    if (event.type === 'ExternalRequestErased') return externalRequestDecider.initialState;
     if (event.type === 'ExternallyRequested') {
       const { keyId, request, issuer, at } = event;
       const renews = lastIssuedCertificate(requestForIssuer(state, issuer));
@@ -156,7 +156,7 @@ export const externalRequestDecider: Decider<
 
 /** The request as this issuer knows it: empty if it went to a different issuer. */
 export function requestForIssuer(state: ExternalRequest, issuer: string): ExternalRequest {
-  return state.status === 'none' || state.issuer === issuer ? state : externalRequestDecider.zero;
+  return state.status === 'none' || state.issuer === issuer ? state : externalRequestDecider.initialState;
 }
 
 /** Hex SHA-256 of the most recently issued certificate. */

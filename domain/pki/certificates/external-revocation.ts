@@ -20,7 +20,7 @@ type RevocationCommand = Timed<
 
 type RevocationEvent = Timed<
   | { type: 'ExternalRevocationConfirmed'; by: ConfirmedBy }
-  /** `why` is the error message. */
+  /** `why` is the error message, and `askAt` the time of the next attempt. */
   | { type: 'ExternalRevocationFailed'; why: string; askAt: Instant }
 >;
 
@@ -32,7 +32,7 @@ export type ExternalRevocation =
 const failureCount = (state: ExternalRevocation): number => (state.status === 'failed' ? state.failures : 0);
 
 export const externalRevocationDecider: Decider<RevocationCommand, RevocationEvent, ExternalRevocation> = {
-  zero: { status: 'none' },
+  initialState: { status: 'none' },
   schemas: { ExternalRevocationConfirmed: 1, ExternalRevocationFailed: 1 },
 
   decide(command, state) {

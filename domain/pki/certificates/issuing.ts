@@ -40,16 +40,16 @@ export interface IssuingCas {
   readonly known: readonly string[];
   readonly requests: readonly CaRequest[];
   /** The number of ids allocated for each purpose. */
-  readonly numbers: Readonly<Record<CaPurpose, number>>;
+  readonly idCounters: Readonly<Record<CaPurpose, number>>;
 }
 
 export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, 'unknown'> = {
-  zero: {
+  initialState: {
     people: ROOT_CA_ID,
     servers: ROOT_CA_ID,
     known: [ROOT_CA_ID],
     requests: [],
-    numbers: { people: 0, servers: 0 },
+    idCounters: { people: 0, servers: 0 },
   },
   schemas: { IssuingAuthorityChosen: 1, AuthorityRequested: 1, AuthorityRequestDropped: 1 },
 
@@ -74,29 +74,34 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, '
 
   evolve(issuing, event) {
     const { authorityId } = event;
-    const others = issuing.requests.filter((request) => request.authorityId !== authorityId);
+    const otherRequests = issuing.requests.filter((request) => request.authorityId !== authorityId);
     switch (event.type) {
       case 'IssuingAuthorityChosen': {
         const { purpose } = event;
         const isNew = !issuing.known.includes(authorityId);
         const known = isNew ? [...issuing.known, authorityId] : issuing.known;
-        const numbers = incrementNumber(issuing, purpose, isNew && others.length === issuing.requests.length);
-        return { ...issuing, [purpose]: authorityId, known, requests: others, numbers };
+        const idCounters = incrementCounter(
+          issuing,
+          purpose,
+          isNew && otherRequests.length === issuing.requests.length,
+        );
+        return { ...issuing, [purpose]: authorityId, known, requests: otherRequests, idCounters };
       }
       case 'AuthorityRequested': {
         const { keyId, request } = event;
-        const requests = [...others, { authorityId, keyId, request }];
-        return { ...issuing, requests, numbers: incrementNumber(issuing, 'people', true) };
+        const requests = [...otherRequests, { authorityId, keyId, request }];
+        return { ...issuing, requests, idCounters: incrementCounter(issuing, 'people', true) };
       }
       case 'AuthorityRequestDropped':
-        return { ...issuing, requests: others };
+        return { ...issuing, requests: otherRequests };
     }
   },
 };
 
-function incrementNumber({ numbers }: IssuingCas, purpose: CaPurpose, isNew: boolean) {
-  return isNew ? { ...numbers, [purpose]: numbers[purpose] + 1 } : numbers;
+function incrementCounter({ idCounters }: IssuingCas, purpose: CaPurpose, isNew: boolean) {
+  return isNew ? { ...idCounters, [purpose]: idCounters[purpose] + 1 } : idCounters;
 }
 
 /** The number in ids such as `people-1`. The id appears in the CRL's URL, and the number in the CA's name. */
-export const nextCaNumber = ({ numbers }: IssuingCas, purpose: CaPurpose): number => numbers[purpose] + 1;
+export const nextCaNumber = ({ idCounters }: IssuingCas, purpose: CaPurpose): number =>
+  idCounters[purpose] + 1;

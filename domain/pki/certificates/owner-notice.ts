@@ -19,6 +19,7 @@ export interface OwnerItem {
   readonly owner: string;
   /** Id of the certificate or key. */
   readonly thing: string;
+  /** When it expires. */
   readonly endsAt: Instant;
   /** Days before expiry: one of `OWNER_STAGES`. */
   readonly days: number;
@@ -31,7 +32,7 @@ export const ownerNoticesSetting = defineSetting({
   field: 'wanted',
   schema: z.boolean(),
   initial: true,
-  otherEvents: { OwnersTold: 1 }, // legacy name
+  otherEvents: { OwnersTold: 1 }, // "Told" means notified (legacy name).
   admin: {
     read: {
       name: 'certificates.ownerNotices',
@@ -46,7 +47,7 @@ export const ownerNoticesSetting = defineSetting({
 });
 
 /** Records the expiring items whose owners are being notified. */
-export type OwnerNoticeCommand = Timed<{ type: 'TellOwners'; things: readonly OwnerItem[] }>;
+export type OwnerNoticeCommand = Timed<{ type: 'RecordOwnerNotices'; things: readonly OwnerItem[] }>;
 
 export type OwnerNoticeEvent = Timed<
   { type: 'OwnerNoticesChosen'; wanted: boolean } | { type: 'OwnersTold'; things: readonly OwnerItem[] }
@@ -61,7 +62,7 @@ export interface OwnerNotices {
 const noticeKey = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
 
 export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices> = {
-  zero: { wanted: ownerNoticesSetting.zero, notified: new Set() },
+  initialState: { wanted: ownerNoticesSetting.initialState, notified: new Set() },
   schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
 
   decide(command, { wanted, notified }) {

@@ -119,7 +119,7 @@ export function managedRoots({ roots, removed, distrustedKeys }: PublicRoots): L
 }
 
 export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, PublicRoots, Refusal> = {
-  zero: {
+  initialState: {
     settings: { enabled: false, additions: 'automatic', url: CCADB_URL },
     enabledAt: null,
     origin: null,
@@ -156,9 +156,10 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
     if (!root) return refuse('unknown');
     const { sha256, subject, publicKeySha256 } = root;
     const isDistrusted = store.distrustedKeys.includes(publicKeySha256);
-    const isTrust = command.type === 'TrustPublicRoot';
-    if (isTrust ? !isDistrusted && !root.needsApproval : isDistrusted) return accept();
-    const type = isTrust ? 'PublicRootTrusted' : 'PublicRootDistrusted';
+    const isTrustCommand = command.type === 'TrustPublicRoot';
+    const isTrusted = !isDistrusted && !root.needsApproval;
+    if (isTrustCommand ? isTrusted : isDistrusted) return accept();
+    const type = isTrustCommand ? 'PublicRootTrusted' : 'PublicRootDistrusted';
     return accept({ type, sha256, subject, publicKeySha256, at });
   },
 

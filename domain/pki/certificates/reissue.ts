@@ -60,7 +60,7 @@ interface ReissueStart {
 
 export type Reissue =
   | { readonly status: 'none' }
-  | (ReissueStart & { readonly status: 'running'; readonly firstIsDone: boolean })
+  | (ReissueStart & { readonly status: 'running'; readonly isFirstStageDone: boolean })
   | (ReissueStart & { readonly status: 'paused'; readonly after: 'operator' | 'first-stage' })
   | (ReissueStart & {
       readonly status: 'ended';
@@ -71,7 +71,7 @@ export type Reissue =
     });
 
 export const reissueDecider: Decider<ReissueCommand, ReissueEvent, Reissue, ReissueRefusal> = {
-  zero: { status: 'none' },
+  initialState: { status: 'none' },
   schemas: { ReissueBegun: 1, ReissuePaused: 1, ReissueResumed: 1, ReissueEnded: 1 },
 
   decide(command, reissue) {
@@ -100,7 +100,7 @@ export const reissueDecider: Decider<ReissueCommand, ReissueEvent, Reissue, Reis
   evolve(reissue, event) {
     if (event.type === 'ReissueBegun') {
       const { plan, people, at: begunAt } = event;
-      return { status: 'running', plan, people, begunAt, firstIsDone: plan.first === null };
+      return { status: 'running', plan, people, begunAt, isFirstStageDone: plan.first === null };
     }
     if (reissue.status === 'none') return reissue;
     const { plan, people, begunAt } = reissue;
@@ -109,7 +109,7 @@ export const reissueDecider: Decider<ReissueCommand, ReissueEvent, Reissue, Reis
         return { status: 'paused', plan, people, begunAt, after: event.after };
       case 'ReissueResumed': {
         const changed = { ...plan, perMinute: event.perMinute };
-        return { status: 'running', plan: changed, people, begunAt, firstIsDone: true };
+        return { status: 'running', plan: changed, people, begunAt, isFirstStageDone: true };
       }
       case 'ReissueEnded': {
         const { at: endedAt, done, failed, cancelled } = event;

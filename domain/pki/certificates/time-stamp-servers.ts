@@ -40,7 +40,7 @@ const SERVERS_MAX = 5;
 const TRUSTED_MAX = 10;
 
 export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, Refusal> = {
-  zero: { servers: [], version: 0 },
+  initialState: { servers: [], version: 0 },
   schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
 
   decide(command, { servers }) {

@@ -30,7 +30,7 @@ export type TrustAnchor =
   { readonly status: 'absent' } | { readonly status: 'trusted' | 'removed'; readonly facts: AnchorDetails };
 
 export const trustAnchorDecider: Decider<AnchorCommand, AnchorEvent, TrustAnchor, AnchorRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: { TrustAnchorAdded: 1, TrustAnchorRemoved: 1 },
 
   decide(command, anchor) {

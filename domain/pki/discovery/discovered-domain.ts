@@ -59,7 +59,7 @@ export type DiscoveredDomainEvent = Timed<
 type Refusal = 'unknown' | 'no-pending-change';
 
 export const discoveredDomainDecider: Decider<Command, DiscoveredDomainEvent, DiscoveredDomain, Refusal> = {
-  zero: null,
+  initialState: null,
   schemas: {
     DomainKeyDiscovered: 1,
     DomainKeyUpdated: 1,

@@ -21,11 +21,11 @@ export interface DomainPublication {
   readonly signers: readonly StatementSigner[];
 }
 
-/** `follows` is the `issued` of the statement that this one was made to replace, or 0. */
+/** `expectedIssued` is the issue time of the statement that this one replaces, or 0. */
 type PublicationCommand = Timed<{
   type: 'PublishStatement';
   publication: DomainPublication;
-  follows: number;
+  expectedIssued: number;
 }>;
 type PublicationEvent = Timed<{
   type: 'DomainKeyPublished' | 'DomainKeyPublicationWithdrawn';
@@ -38,11 +38,11 @@ export const domainPublicationDecider: Decider<
   DomainPublication | null,
   'publication-changed'
 > = {
-  zero: null,
+  initialState: null,
   schemas: { DomainKeyPublished: 1, DomainKeyPublicationWithdrawn: 1 },
-  decide({ publication, follows, at }, current) {
+  decide({ publication, expectedIssued, at }, current) {
     // Otherwise a renewal that was already under way could undo a withdrawal.
-    if (follows !== (current?.issued ?? 0)) return refuse('publication-changed');
+    if (expectedIssued !== (current?.issued ?? 0)) return refuse('publication-changed');
     const type = publication.keys.length > 0 ? 'DomainKeyPublished' : 'DomainKeyPublicationWithdrawn';
     return accept({ type, publication, at });
   },

@@ -45,7 +45,7 @@ export const isDiscoveryRecord = (text: string): boolean => text.startsWith(`${V
 export const isWithdrawal = ({ smime, openPgp }: Pick<Statement, 'smime' | 'openPgp'>): boolean =>
   smime === null && openPgp === null;
 
-export function statementBody(statement: Statement): string {
+export function formatStatementBody(statement: Statement): string {
   const { domain, issued, signer, smime, openPgp } = statement;
   return [
     VERSION,

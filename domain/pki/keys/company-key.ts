@@ -14,7 +14,7 @@ export type CompanyKeyChosen = Timed<{ type: 'CompanyKeyChosen'; keyId: string }
 
 /** The state is the key's id, or null until one is created. */
 export const companyKeyDecider: Decider<ChooseCompanyKey, CompanyKeyChosen, string | null> = {
-  zero: null,
+  initialState: null,
   decide: ({ keyId, at }, current) =>
     keyId === current ? accept() : accept({ type: 'CompanyKeyChosen', keyId, at }),
   evolve: (_, { keyId }) => keyId,

@@ -21,7 +21,7 @@ export type ExportEvent = Timed<
 
 /** The state is the number of exports. */
 export const exportDecider: Decider<ExportCommand, ExportEvent, number> = {
-  zero: 0,
+  initialState: 0,
   decide(command) {
     const { keyId, at } = command;
     if (command.type === 'RecordRevocationExport') return accept({ type: 'RevocationExported', keyId, at });

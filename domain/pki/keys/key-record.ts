@@ -105,7 +105,7 @@ export type KeyRecord =
     };
 
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     KeyGenerated: 3,
     KeyMovedToHsm: 1,
@@ -118,7 +118,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyErased: 1,
     KeyRevoked: 1,
   },
-  schemaOf: (event) => {
+  minSchemaVersion: (event) => {
     if (event.type !== 'KeyGenerated' || !event.resident) return 1;
     return event.hsmParts ? 3 : 2;
   },

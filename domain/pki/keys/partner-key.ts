@@ -71,7 +71,7 @@ export type PartnerKey =
     };
 
 export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, PartnerKey, PartnerKeyRefusal> = {
-  zero: { status: 'absent' },
+  initialState: { status: 'absent' },
   schemas: {
     PartnerKeyImported: 1,
     PartnerKeyUpdated: 1,

@@ -45,7 +45,7 @@ export const keyAssignmentDecider: Decider<
   KeyAssignments,
   'unknown'
 > = {
-  zero: { target: '', keys: [], mark: '+' },
+  initialState: { target: '', keys: [], mark: '+' },
   schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1, FirstUseChosen: 1 },
 
   decide(command, assignments) {
@@ -85,7 +85,7 @@ export const keyAssignmentDecider: Decider<
 /** The canonical address without its tag; null when it has none. */
 export function stripSubaddress(address: string, separator: SubaddressSeparator): string | null {
   if (separator === 'none' || address.startsWith('"')) return null;
-  const at = address.lastIndexOf('@');
-  const tag = address.slice(0, at).indexOf(separator);
-  return tag > 0 ? address.slice(0, tag) + address.slice(at) : null;
+  const atSignIndex = address.lastIndexOf('@');
+  const separatorIndex = address.slice(0, atSignIndex).indexOf(separator);
+  return separatorIndex > 0 ? address.slice(0, separatorIndex) + address.slice(atSignIndex) : null;
 }

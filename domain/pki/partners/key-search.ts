@@ -43,7 +43,7 @@ const serverUrl = (scheme: string) =>
     .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), FIELD_MESSAGES.serverUrl);
 
 /** The CAs (PEM) to trust for the server's certificate, if it is not from a public CA. */
-const authority = z.string().max(100_000).nullable().default(null);
+const trustedCasSchema = z.string().max(100_000).nullable().default(null);
 
 export const keySourceSchema = z.discriminatedUnion('kind', [
   /** The partner's own web server (Web Key Directory). */
@@ -54,16 +54,21 @@ export const keySourceSchema = z.discriminatedUnion('kind', [
     kind: z.literal('hkp'),
     ...commonFields,
     server: serverUrl('(?:hkps?|https?)'),
-    authority,
+    authority: trustedCasSchema,
   }),
   /** A server like keys.openpgp.org, which publishes only keys with a verified address. */
-  z.strictObject({ kind: z.literal('vks'), ...commonFields, server: serverUrl('https?'), authority }),
+  z.strictObject({
+    kind: z.literal('vks'),
+    ...commonFields,
+    server: serverUrl('https?'),
+    authority: trustedCasSchema,
+  }),
   z.strictObject({
     kind: z.literal('ldap'),
     ...commonFields,
     server: serverUrl('ldaps?'),
     startTls: z.boolean().default(false),
-    authority,
+    authority: trustedCasSchema,
     /** The search base. If empty, the server's naming contexts are used. */
     base: z.string().max(500).default(''),
     /** An RFC 4515 filter with `%a` for the address. If empty, the usual attributes are searched. */
@@ -97,7 +102,7 @@ export const keySearchSetting = defineSetting({
   field: 'search',
   schema: keySearchSchema,
   initial: DEFAULT_KEY_SEARCH,
-  refusal({ sources }) {
+  validate({ sources }) {
     const names = [DISCOVERY_SOURCE, ...sources.map(({ name }) => name.toLowerCase())];
     return new Set(names).size < names.length ? 'two-of-one-name' : null;
   },

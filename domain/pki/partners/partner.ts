@@ -128,7 +128,7 @@ export function mergeDomainSettings(partner: Partner, domain: Partner): Partner 
 }
 
 /** The capabilities that apply when sending to this user, or null if none are known. */
-export function capabilitiesInUse(partner: Partner): readonly Capability[] | null {
+export function getEffectiveCapabilities(partner: Partner): readonly Capability[] | null {
   const { profile, announced } = partner;
   if (profile && prefersPostQuantum(partner)) {
     return [...profile.capabilities, ...(announced?.capabilities ?? [])];
@@ -149,14 +149,14 @@ const CAPABILITIES_MAX = 64;
 const SETTLED_AFTER_MS = 7 * DAY_MS;
 
 export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, PartnerRefusal> = {
-  zero: { address: null, announced: null, profile: null },
+  initialState: { address: null, announced: null, profile: null },
   schemas: {
     PartnerCapabilitiesLearnt: 1,
     PartnerProfileChosen: 2,
     PartnerErased: 1,
     KeyTrustedOnFirstUse: 1,
   },
-  schemaOf: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
+  minSchemaVersion: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
 
   decide(command, partner) {
     if (command.type === 'ErasePartner')
@@ -192,7 +192,7 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
   evolve(partner, event) {
     switch (event.type) {
       case 'PartnerErased':
-        return partnerDecider.zero;
+        return partnerDecider.initialState;
       case 'KeyTrustedOnFirstUse':
         return { ...partner, address: event.address, pinned: { key: event.key, since: event.at } };
       case 'PartnerCapabilitiesLearnt': {

@@ -10,7 +10,7 @@ import {
   getDefinition,
   type SingleCondition,
 } from '../conditions/condition.ts';
-import { contentTest, describeContentFinding } from '../conditions/content-condition.ts';
+import { describeContentFinding, getContentTest } from '../conditions/content-condition.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import type { Reason } from '../reasons.ts';
@@ -21,6 +21,7 @@ import type { RuleSet } from '../rules/rule-set.ts';
 export type EvaluatedCondition =
   | {
       readonly group: 'all' | 'any' | 'not';
+      /** The condition matches. */
       readonly holds: boolean;
       readonly members: readonly EvaluatedCondition[];
     }
@@ -95,7 +96,7 @@ function evaluate(
       ? testedValue
       : `${testedValue.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
   if (!('content' in condition)) return { condition, holds, saw: truncated };
-  const { search, match } = contentTest(condition.content, definitions);
+  const { search, match } = getContentTest(condition.content, definitions);
   const undecided = match(recipient) === 'perhaps' && ({ isUndecided: true } as const);
   return {
     condition,

@@ -27,7 +27,7 @@ const WARNINGS_PER_RULE_MAX = 5;
 type Loss = 'stop' | 'encryption' | 'methods' | 'signIn' | 'subject' | 'scan' | 'alert';
 
 /** A rule that applies on request inherits these from a later rule; its own actions stay unchanged. */
-const ADDITIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
+const INHERITED_PROTECTIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
 
 /** The protection that `later` requires and `earlier` does not provide. */
 export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
@@ -48,7 +48,7 @@ export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
 function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
   const current = recipientAction(earlier, 'encrypt');
   const required = recipientAction(later, 'encrypt');
-  if (!required || requires(earlier, 'isEncrypted')) return [];
+  if (!required || requiresFact(earlier, 'isEncrypted')) return [];
   if (!current || (current.otherwise === 'clear' && required.otherwise !== 'clear')) return ['encryption'];
   const stricter = stricterEncrypt(current, required, true);
   const losses: Loss[] = [];
@@ -58,12 +58,12 @@ function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
   return losses;
 }
 
-const requires = ({ when }: Rule, fact: 'isEncrypted' | 'isBounce' | 'nullSender'): boolean =>
+const requiresFact = ({ when }: Rule, fact: 'isEncrypted' | 'isBounce' | 'nullSender'): boolean =>
   conjuncts(when).some((part) => fact in part && Object.values(part)[0] === true);
 
 /** The rule that every template starts with. It must come first, because a bounce cannot be bounced. */
 export const encryptsBounces = (rule: Rule): boolean =>
-  (requires(rule, 'isBounce') || requires(rule, 'nullSender')) &&
+  (requiresFact(rule, 'isBounce') || requiresFact(rule, 'nullSender')) &&
   recipientAction(rule, 'encrypt')?.otherwise === 'hold';
 
 export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
@@ -79,7 +79,7 @@ export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
     for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + windowSize)) {
       if (actions[laterIndex] === actions[index] || !mayOverlap(later.when)) continue;
       const losses = protectionLosses(earlier, later).filter(
-        (loss) => !isRequested || !ADDITIONS.includes(loss),
+        (loss) => !isRequested || !INHERITED_PROTECTIONS.includes(loss),
       );
       if (losses.length === 0 || isExceptionTo(earlier.when, later.when)) continue;
       const warning = reason(isRequested ? 'problem.weakens.combined' : 'problem.weakens.hidden', {

@@ -41,7 +41,7 @@ export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[
   return Object.entries(configured).flatMap(([command, words]) =>
     [words].flat().flatMap((rawWord) => {
       const word = normalizeCommand(rawWord);
-      const other = commandByWord.get(word);
+      const otherCommand = commandByWord.get(word);
       commandByWord.set(word, command);
       const target = typoTarget(word);
       if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
@@ -55,11 +55,15 @@ export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[
             message: `'${rawWord}' is not a valid command: write one word after #`,
           },
         ];
-      const message =
-        wordsInBraces(`{${word}}`)[0] !== word
-          ? `'${rawWord}' is not a valid command: use at most 60 characters, without braces`
-          : other !== undefined && `{${word}} also belongs to the command '${other}', so it triggers both`;
-      return message ? [{ path: `commands.${command}`, message }] : [];
+      const path = `commands.${command}`;
+      if (wordsInBraces(`{${word}}`)[0] !== word)
+        return [
+          { path, message: `'${rawWord}' is not a valid command: use at most 60 characters, without braces` },
+        ];
+      if (otherCommand === undefined) return [];
+      return [
+        { path, message: `{${word}} also belongs to the command '${otherCommand}', so it triggers both` },
+      ];
     }),
   );
 }

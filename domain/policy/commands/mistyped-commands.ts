@@ -9,8 +9,8 @@ export function isMisspelling(typed: string, commandWords: readonly string[]): b
   return commandWords.some((expected) => {
     if (takesValue(expected)) return false;
     const command = bareWord(expected);
-    if (typed.startsWith('#')) return expected.startsWith('#') && isCloseMiss(word, command);
-    return typed.startsWith('[') ? isCloseMiss(word, command) : isNearMiss(word, command);
+    if (typed.startsWith('#')) return expected.startsWith('#') && isStrictTypo(word, command);
+    return typed.startsWith('[') ? isStrictTypo(word, command) : isLooseTypo(word, command);
   });
 }
 
@@ -23,13 +23,13 @@ export function consistsOfKeywords(text: string, keywords: readonly string[]): b
     bareWord(text)
       .replace(FILLERS, '')
       .match(/\p{L}+/gu) ?? [];
-  return words.length > 0 && words.every((word) => !OTHER_WORDS.has(word) && isKeyword(word));
+  return words.length > 0 && words.every((word) => !ORDINARY_WORDS.has(word) && isKeyword(word));
 }
 
 /** As in `[secure/urgent]` and `[secrue encrypt]`. Only a comma separates commands. */
 function joinsCommands(text: string, commandWords: readonly string[]): boolean {
   const isCommand = (word: string): boolean =>
-    commandWords.some((expected) => !takesValue(expected) && isCloseMiss(word, bareWord(expected)));
+    commandWords.some((expected) => !takesValue(expected) && isStrictTypo(word, bareWord(expected)));
   const words = text.replace(FILLERS, '').match(/[^ /;+&|-]+/g) ?? [];
   return words.length > 0 && words.every(isCommand);
 }
@@ -38,9 +38,9 @@ function joinsCommands(text: string, commandWords: readonly string[]): boolean {
 function extendsCommand(text: string, commandWords: readonly string[]): boolean {
   const [start = ''] = text.split(/ [-–] /);
   return commandWords.map(bareWord).some((command) => {
-    const at = start.indexOf(command);
-    if (at === -1 || text === command) return false;
-    return [start.slice(0, at), start.slice(at + command.length)].every((rest) => FILLER.test(rest));
+    const index = start.indexOf(command);
+    if (index === -1 || text === command) return false;
+    return [start.slice(0, index), start.slice(index + command.length)].every((rest) => FILLER.test(rest));
   });
 }
 
@@ -55,7 +55,7 @@ const bareWord = (word: string): string =>
     .replace(/(?<=l)ue(?=s)/g, 'u');
 
 /** Braces have no other use in a subject, so anything similar counts. */
-function isNearMiss(word: string, command: string): boolean {
+function isLooseTypo(word: string, command: string): boolean {
   if (command.length < 4) return word === command;
   // For example {encryption}, {secure!} and {send secure}.
   if (word.split(' ').some((part) => part.startsWith(command) && !part.includes('_'))) return true;
@@ -72,7 +72,7 @@ const FILLERS = new RegExp(`\\b(?:${FILLER_WORDS.join('|')})\\b`, 'g');
 const FILLER = new RegExp(`^(?:${FILLER_WORDS.join('|')})?$`);
 const SUFFIXES = ['ed', 'ly', 'ion'];
 /** Ordinary words that are close to a command of the templates. */
-const OTHER_WORDS = new Set([
+const ORDINARY_WORDS = new Set([
   'eilig',
   'heilig',
   'veiling',
@@ -85,13 +85,13 @@ const OTHER_WORDS = new Set([
 const NEGATION = /^(?:un|on|de|no)/;
 
 /** Mailing lists and ticket systems also use square brackets and `#`, as in `[SECURITY]`, `[secure-dev]` and `[SECURE-12]`. */
-function isCloseMiss(text: string, command: string): boolean {
+function isStrictTypo(text: string, command: string): boolean {
   if (text === command) return true;
   const word = text
     .replace(FILLERS, (filler) => (command.split(/[ -]/).includes(filler) ? filler : ''))
     .replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
   if (command.length < 5) return word === command;
-  if (OTHER_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
+  if (ORDINARY_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
   if (isWithinEditDistance(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;
   const sorted = (letters: string): string => [...letters].sort().join('');
   if (word[0] === command[0] && sorted(word) === sorted(command)) return true;

@@ -10,13 +10,14 @@ type Commands = Readonly<Record<string, readonly string[]>>;
 const SECURE = 'secure';
 
 /** In the words of a command, `~secure` stands for any misspelling of the command `secure`. */
-const TYPO_OF = '~';
+const TYPO_PREFIX = '~';
 
 /** In the words of a command, this stands for `{sms=…}` with any number. */
 export const SMS_WORD = 'sms=';
 
 /** The name of the command whose misspellings a word stands for; null for an ordinary word. */
-export const typoTarget = (word: string): string | null => (word.startsWith(TYPO_OF) ? word.slice(1) : null);
+export const typoTarget = (word: string): string | null =>
+  word.startsWith(TYPO_PREFIX) ? word.slice(1) : null;
 
 export const isTypoCommand = (words: string | readonly string[]): boolean =>
   [words].flat().some((word) => typoTarget(word) !== null);
@@ -59,7 +60,7 @@ function matchCommands(words: readonly string[], commands: Commands): Set<string
   );
   const matchedNames = new Set(matched.map(([command]) => command));
   // The templates of release 0.2.0 have no rule for misspellings.
-  if (!defined.has(`${TYPO_OF}${SECURE}`) && isMistyped(SECURE)) matchedNames.add(SECURE);
+  if (!defined.has(`${TYPO_PREFIX}${SECURE}`) && isMistyped(SECURE)) matchedNames.add(SECURE);
   // Not bounced: a reply may have inherited the keyword, or a later rule may offer it with `subjectContains`.
   if (isForeign && secureWords.length > 0 && !isMistyped(SECURE)) matchedNames.add(SECURE);
   return matchedNames;

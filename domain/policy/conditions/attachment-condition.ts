@@ -77,16 +77,16 @@ function compileDetectedMatch(
       mail.detectedFiles ??
       mail.attachments.map((file) => ({ ...file, detectedType: file.isOpaque ? '' : file.type }));
     const files = [...received, ...(recipient.detectedFiles ?? [])];
-    const count = countOver === undefined ? 'always' : matchesCount(mail, recipient);
+    const countMatch = countOver === undefined ? 'always' : matchesCount(mail, recipient);
     if (
       files.some(
         (file) => file.detectedType !== '' && matchesDetected(file.detectedType) && matchesDeclared([file]),
       )
     )
-      return count;
+      return countMatch;
     const isUndecided =
       awaitsDecryptedFiles(mail, recipient) || files.some((file) => file.detectedType === '');
-    return count !== 'never' && isUndecided ? 'perhaps' : 'never';
+    return countMatch !== 'never' && isUndecided ? 'perhaps' : 'never';
   };
 }
 
@@ -138,8 +138,8 @@ export const attachment: ConditionDefinition<AttachmentOperand> = {
   }),
   test: (operand, definitions) => {
     if (operand.detectedType !== undefined) {
-      const result = compileAttachmentMatch(operand, definitions);
-      return (mail, recipient) => result(mail, recipient) === 'always';
+      const match = compileAttachmentMatch(operand, definitions);
+      return (mail, recipient) => match(mail, recipient) === 'always';
     }
     const matches = compileFilesTest(operand, definitions);
     return ({ attachments }) => matches(attachments);

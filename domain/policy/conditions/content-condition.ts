@@ -48,7 +48,7 @@ const KEY_CHARS = 20;
 /** By a rule set's lists, then by operand: hashing a long list takes milliseconds. */
 const testCache = new WeakMap<object, WeakMap<Operand, ContentTest>>();
 
-export function contentTest(operand: Operand, { lists }: Definitions): ContentTest {
+export function getContentTest(operand: Operand, { lists }: Definitions): ContentTest {
   const cache = testCache.get(lists.entries) ?? new WeakMap<Operand, ContentTest>();
   const test = cache.get(operand) ?? compileTest(operand, resolveContentQuery(operand, lists));
   testCache.set(lists.entries, cache.set(operand, test));
@@ -83,11 +83,11 @@ export const content: ConditionDefinition<Operand> = {
   since: 7,
   schema,
   test: (operand, definitions) => {
-    const { match } = contentTest(operand, definitions);
+    const { match } = getContentTest(operand, definitions);
     return (_mail, recipient) => match(recipient) === 'always';
   },
   describeValue: (_mail, recipient, operand, definitions) =>
-    formatReason(describeContentFinding(contentTest(operand, definitions).search, recipient)),
+    formatReason(describeContentFinding(getContentTest(operand, definitions).search, recipient)),
   problems: (operand, { lists }) => {
     const { words = [], patterns = [], detectors = [] } = operand;
     return words.length + patterns.length + detectors.length === 0

@@ -15,7 +15,7 @@ export interface KnownFacts {
 }
 
 const toDefiniteMatch = (isMatch: boolean): PartialMatch => (isMatch ? 'always' : 'never');
-export const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
+export const NEGATED_MATCH: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
   perhaps: 'perhaps',
   never: 'always',
@@ -26,7 +26,7 @@ const matcherCache = new WeakMap<NamedLists, Map<Condition, Matcher>>();
 
 export function partialMatch(condition: Condition, known: KnownFacts): PartialMatch {
   if ('always' in condition) return 'always';
-  if ('not' in condition) return OPPOSITE[partialMatch(condition.not, known)];
+  if ('not' in condition) return NEGATED_MATCH[partialMatch(condition.not, known)];
   if ('all' in condition) {
     const results = condition.all.map((member) => partialMatch(member, known));
     if (results.includes('never')) return 'never';

@@ -8,7 +8,7 @@ import type { Definitions } from './rule-set-definitions.ts';
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 
 /** All specified properties must match. */
-interface Time {
+interface TimeOperand {
   weekdays?: (typeof WEEKDAYS)[number][] | undefined;
   /** For example `08:00-18:00`. A range that ends before it begins spans midnight. */
   hours?: string | undefined;
@@ -51,7 +51,7 @@ function effectiveDate(date: string, minute: number, { begin, end }: Range): str
 const ALL_DAY: Range = { begin: 0, end: MINUTES_PER_DAY };
 
 function validateTime(
-  { zone, hours, days, from, until, weekdays }: Time,
+  { zone, hours, days, from, until, weekdays }: TimeOperand,
   definitions: Definitions,
 ): string[] {
   const dates = [from, until].filter((date) => date !== undefined);
@@ -71,7 +71,7 @@ function validateTime(
   ];
 }
 
-export const time: ConditionDefinition<Time> = {
+export const time: ConditionDefinition<TimeOperand> = {
   since: 2,
   schema: z.strictObject({
     weekdays: z.array(z.enum(WEEKDAYS)).min(1).optional(),

@@ -43,8 +43,10 @@ function combine(queries: readonly ContentQuery[]): CombinedQuery {
       words.push(list);
       keyMap.set(wordListKey(list), key);
     }
-    for (const [index, pattern] of query.patterns.entries())
-      keyMap.set(patternKey(patterns.push(pattern) - 1), patternKey(index));
+    for (const [index, pattern] of query.patterns.entries()) {
+      keyMap.set(patternKey(patterns.length), patternKey(index));
+      patterns.push(pattern);
+    }
     return keyMap;
   });
   return {

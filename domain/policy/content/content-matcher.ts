@@ -35,7 +35,7 @@ export interface ContentMatcher {
   scan(known?: FoundValues): ContentScan;
 }
 
-type Count = (key: CountKey, value: number) => void;
+type CountValue = (key: CountKey, value: number) => void;
 
 interface Term {
   readonly key: CountKey;
@@ -52,7 +52,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
     ),
   ].map(({ key, pattern }) => ({ key, createSearch: compilePatternSearch(pattern) }));
 
-  const createSearches = (count: Count, isFull: (key: CountKey) => boolean): Search[] => {
+  const createSearches = (count: CountValue, isFull: (key: CountKey) => boolean): Search[] => {
     const searches = patterns.map(({ key, createSearch }): Search => {
       const search = createSearch((value) => count(key, fnv1a(value)));
       return (window) => (isFull(key) ? undefined : search(window));
@@ -77,12 +77,12 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
 }
 
 function createContentScan(
-  createSearches: (count: Count, isFull: (key: CountKey) => boolean) => Search[],
+  createSearches: (count: CountValue, isFull: (key: CountKey) => boolean) => Search[],
   known: FoundValues,
 ): ContentScan {
   const values = new Map(Object.entries(known).map(([key, hashes]) => [key, new Set(hashes)]));
   const counts: Partial<Record<CountKey, number>> = {};
-  const count: Count = (key, hash) => {
+  const count: CountValue = (key, hash) => {
     const seen = values.get(key) ?? new Set();
     if (seen.size >= COUNT_MAX || seen.has(hash)) return;
     values.set(key, seen.add(hash));
@@ -140,6 +140,7 @@ function buildWordAutomaton(
 /** FNV-1a. Among 1,000 values, two collide in one message of 8,000, which lowers its count by one. */
 function fnv1a(value: string): number {
   let hash = 0x811c9dc5;
-  for (let at = 0; at < value.length; at += 1) hash = Math.imul(hash ^ value.charCodeAt(at), 0x01000193);
+  for (let index = 0; index < value.length; index += 1)
+    hash = Math.imul(hash ^ value.charCodeAt(index), 0x01000193);
   return hash;
 }

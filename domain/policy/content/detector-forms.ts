@@ -15,9 +15,9 @@ export interface DetectorForm {
   readonly candidate: RegExp;
   readonly digitsMin: number;
   /** The usual spellings that count in any context. */
-  readonly certain?: RegExp;
+  readonly certainFormat?: RegExp;
   /** Spellings that count unless they are labelled as something else, or are part of a URL or a longer number. */
-  readonly usual?: RegExp;
+  readonly usualFormat?: RegExp;
   /** A shorter value has lost leading zeros in a spreadsheet. */
   readonly length?: number;
   /** Tested before the check digit. */
@@ -61,7 +61,12 @@ const splitLabels = (text: string): string[] => text.split(/,\s+/);
 
 export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   // Only the start: the country determines the length.
-  iban: { candidate: /(?<![A-Za-z\d])(?:IBAN)?[A-Za-z]{2} ?\d\d/g, digitsMin: 6, certain: /^/, labels: [] },
+  iban: {
+    candidate: /(?<![A-Za-z\d])(?:IBAN)?[A-Za-z]{2} ?\d\d/g,
+    digitsMin: 6,
+    certainFormat: /^/,
+    labels: [],
+  },
   'payment-card': {
     digitsMin: 14,
     candidate: anyOf(
@@ -71,7 +76,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
       grouped(4, 4, 4, 3),
       boxed(16),
     ),
-    usual: /^\d+$|^\d{4}(?:[ .-]{1,3}\d+)*(?: ?-?\n[> ]*\d+(?:[ .-]\d+)*)?$/,
+    usualFormat: /^\d+$|^\d{4}(?:[ .-]{1,3}\d+)*(?: ?-?\n[> ]*\d+(?:[ .-]\d+)*)?$/,
     range: new RegExp(`^(?:${CARD_ISSUERS.join('|')})$`),
     labels:
       splitLabels(`card, cards, cardholder, creditcard*, cc number, cc no, pan, visa, mastercard, amex, american express,
@@ -80,7 +85,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   'us-ssn': {
     digitsMin: 7,
     candidate: anyOf(grouped(3, 2, 4), plain('7,9', 'SSN'), boxed(9)),
-    usual: /^\d{3}-\d\d-\d{4}$|^SSN/i,
+    usualFormat: /^\d{3}-\d\d-\d{4}$|^SSN/i,
     length: 9,
     range: /(?<!0000)$/,
     labels: splitLabels(
@@ -91,7 +96,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     digitsMin: 10,
     candidate: anyOf(grouped(3, 3, 4), plain('10', 'NHS'), boxed(10)),
     // With hyphens, or outside the ranges of England and Wales, it is more likely a North American telephone number.
-    usual: /^[467]\d\d \d{3} \d{4}$|^NHS/i,
+    usualFormat: /^[467]\d\d \d{3} \d{4}$|^NHS/i,
     range: /^(?!(\d)\1{9})/,
     labels: splitLabels('nhs, *nhsno, *nhsnum*, national health service, chi number, chi no, h c number'),
   },
@@ -100,7 +105,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     candidate: anyOf(
       String.raw`[A-Za-z]{2}${GROUP_SEPARATOR}?(?:\d{6}|${grouped(2, 2, 2)})(?:${GROUP_SEPARATOR}?[A-D]|[a-d]| [b-d])?`,
     ),
-    usual: /^[A-Z]{2}[\d -]+[A-D]$/,
+    usualFormat: /^[A-Z]{2}[\d -]+[A-D]$/,
     // Words that are not a prefix, as in "on 12.03.24".
     range: /^(?!(?:ON|AT|BY|TO|NO|AM|AN|OP|LE|OR|AS|NR)\d{6}$)/,
     labels: splitLabels('nino, national insurance, ni number, ni no, ni'),
@@ -108,7 +113,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   'de-kvnr': {
     digitsMin: 9,
     candidate: anyOf(String.raw`[A-Za-z][ \-]?(?:\d{9}|${grouped(3, 3, 3)}|${boxed(9)})`),
-    usual: /^[A-Z]\d{9}$/,
+    usualFormat: /^[A-Z]\d{9}$/,
     labels:
       splitLabels(`kvnr, kv nr, kv nummer, *versichertennummer*, *versichertennr, versicherten nr, versicherten id,
       vers nr, krankenversicherung*, krankenkasse*, egk, gesundheitskarte, health insurance`),
@@ -118,7 +123,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
     candidate: anyOf(
       String.raw`\d\d(?:${GROUP_SEPARATOR}|/)?\d{6}(?:${GROUP_SEPARATOR}|/)?[A-Za-z](?:${GROUP_SEPARATOR}|/)?\d\d ?\d`,
     ),
-    usual: /[A-Z]/,
+    usualFormat: /[A-Z]/,
     labels:
       splitLabels(`svnr, sv nr, sv nummer, rvnr, rv nr, rv nummer, vsnr, sozialversicherung*, rentenversicherung*,
       versicherungsnummer, social security`),
@@ -126,7 +131,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   'nl-bsn': {
     digitsMin: 8,
     candidate: anyOf(plain('8,9', 'BSN'), grouped(4, 2, 3), grouped(3, 3, 3), boxed(9)),
-    usual: /^\d{4}\.\d\d\.\d{3}$|^BSN/i,
+    usualFormat: /^\d{4}\.\d\d\.\d{3}$|^BSN/i,
     length: 9,
     range: /^(?!00)/,
     labels:
@@ -136,8 +141,8 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   'ch-ahv': {
     digitsMin: 13,
     candidate: anyOf(String.raw`756(?:${GROUP_SEPARATOR}?\d){10}`),
-    certain: /^756\.\d{4}\.\d{4}\.\d\d$/,
-    usual: /^756(?:\d{10}|[ .-]\d{4}[ .-]\d{4}[ .-]\d\d)$/,
+    certainFormat: /^756\.\d{4}\.\d{4}\.\d\d$/,
+    usualFormat: /^756(?:\d{10}|[ .-]\d{4}[ .-]\d{4}[ .-]\d\d)$/,
     labels:
       splitLabels(`ahv, ahvn, ahvnr, ahvnummer, avs, navs, oasi, sozialversicherung*, versichertennummer,
       social security`),

@@ -33,7 +33,8 @@ export function createDetectorSearch(
     const joined = spans.map((span) => sliceSpan(text, span)).join('\n');
     const candidates = detectors
       .filter(
-        (detector) => !isFull(detector) && (labels.hasLabelFor(detector) || mayBeUsual(detector, joined)),
+        (detector) =>
+          !isFull(detector) && (labels.hasLabelFor(detector) || mayHaveUsualFormat(detector, joined)),
       )
       .flatMap((detector) => findCandidates(window, spans, detector, labels.hasLabelFor(detector), checks))
       .sort((a, b) => a.start - b.start);
@@ -42,9 +43,9 @@ export function createDetectorSearch(
       if (start + offset < (foundUntil.get(detector) ?? 0)) continue;
       const labelling = labels.classify(detector, start, end);
       if (!isPlausible(text, candidate, labelling)) continue;
-      const value = validValue(detector, text.slice(start, end), labelling, checks);
+      const value = toValidValue(detector, text.slice(start, end), labelling, checks);
       if (value === null) continue;
-      if (labelling === 'own' || labelling === 'near') labels.noteListed(detector, end);
+      if (labelling === 'own' || labelling === 'near') labels.markListed(detector, end);
       foundUntil.set(detector, end + offset);
       onFound(detector, value);
     }
@@ -59,15 +60,16 @@ const MARGIN = 20;
 const DIGITS_COUNTED = Math.max(...Object.values(DETECTOR_FORMS).map(({ digitsMin }) => digitsMin));
 
 /** The usual spellings without their anchors. Without a label, a span that has none of them is skipped. */
-const USUAL_ANYWHERE = new Map(
-  Object.entries(DETECTOR_FORMS).map(([detector, { usual }]) => [
+const UNANCHORED_USUAL_FORMATS = new Map(
+  Object.entries(DETECTOR_FORMS).map(([detector, { usualFormat }]) => [
     detector,
-    usual && new RegExp(unrollDigits(usual.source).replace(/(?<!\[)\^|\$/g, ''), usual.flags),
+    usualFormat &&
+      new RegExp(unrollDigits(usualFormat.source).replace(/(?<!\[)\^|\$/g, ''), usualFormat.flags),
   ]),
 );
 
-const mayBeUsual = (detector: Detector, text: string): boolean =>
-  USUAL_ANYWHERE.get(detector)?.test(text) ?? true;
+const mayHaveUsualFormat = (detector: Detector, text: string): boolean =>
+  UNANCHORED_USUAL_FORMATS.get(detector)?.test(text) ?? true;
 
 const spanStart = ({ first }: Span): number => Math.max(0, first - 2);
 const sliceSpan = (text: string, span: Span): string => text.slice(spanStart(span), span.last + MARGIN);
@@ -80,8 +82,8 @@ function findDigitSpans({ text }: TextWindow): Span[] {
     const first = Math.max(0, match.index - MARGIN);
     const last = DIGITS.lastIndex + MARGIN;
     let digits = 0;
-    for (let at = match.index; at < DIGITS.lastIndex && digits < DIGITS_COUNTED; at += 1) {
-      const code = text.charCodeAt(at);
+    for (let index = match.index; index < DIGITS.lastIndex && digits < DIGITS_COUNTED; index += 1) {
+      const code = text.charCodeAt(index);
       if (code >= 48 && code <= 57) digits += 1;
     }
     const previous = spans.at(-1);
@@ -98,23 +100,23 @@ function findCandidates(
   isLabelled: boolean,
   checks: NumberChecks,
 ): Candidate[] {
-  const { candidate, usual, digitsMin } = DETECTOR_FORMS[detector];
+  const { candidate, usualFormat, digitsMin } = DETECTOR_FORMS[detector];
   const candidates: Candidate[] = [];
   for (const span of spans) {
     const { first, last, digits } = span;
     if (digits < digitsMin) continue;
     const base = spanStart(span);
     const spanText = sliceSpan(text, span);
-    if (!isLabelled && !mayBeUsual(detector, spanText)) continue;
+    if (!isLabelled && !mayHaveUsualFormat(detector, spanText)) continue;
     candidate.lastIndex = Math.max(first, from) - base;
     for (let match = candidate.exec(spanText); match !== null; match = candidate.exec(spanText)) {
       const start = base + match.index;
       if (start >= Math.min(to, last)) break;
       const end =
         detector === 'iban'
-          ? ibanEnd(text, start + match[0].length, match[0], checks)
+          ? findIbanEnd(text, start + match[0].length, match[0], checks)
           : start + match[0].length;
-      if (end !== null && (isLabelled || (usual?.test(match[0]) ?? true)))
+      if (end !== null && (isLabelled || (usualFormat?.test(match[0]) ?? true)))
         candidates.push({ detector, start, end });
       candidate.lastIndex = match.index + 1; // If this candidate is invalid, a valid one may begin within it.
     }
@@ -124,7 +126,7 @@ function findCandidates(
 
 const ibanTailPatterns = new Map<number, RegExp>();
 
-function ibanEnd(text: string, from: number, head: string, checks: NumberChecks): number | null {
+function findIbanEnd(text: string, from: number, head: string, checks: NumberChecks): number | null {
   const length = checks.ibanLength(head.replace(/^IBAN/, '').slice(0, 2).toUpperCase());
   if (length === null) return null;
   const rest =
@@ -137,10 +139,10 @@ function ibanEnd(text: string, from: number, head: string, checks: NumberChecks)
 
 function isPlausible(text: string, { detector, start, end }: Candidate, labelling: Labelling): boolean {
   if (labelling === 'own') return true;
-  const { certain, usual } = DETECTOR_FORMS[detector];
+  const { certainFormat, usualFormat } = DETECTOR_FORMS[detector];
   const raw = text.slice(start, end);
-  if (certain?.test(raw)) return true;
-  if (labelling === 'other' || (labelling === 'none' && !usual?.test(raw))) return false;
+  if (certainFormat?.test(raw)) return true;
+  if (labelling === 'other' || (labelling === 'none' && !usualFormat?.test(raw))) return false;
   return !isEmbedded(text.slice(Math.max(0, start - 64), start), raw, text.slice(end, end + 6));
 }
 
@@ -159,7 +161,7 @@ function isEmbedded(before: string, raw: string, after: string): boolean {
   return /(?:\s\d{4}|[A-Z]{2}\d\d) $/.test(near) || /^ \d{4}\b/.test(after);
 }
 
-function validValue(
+function toValidValue(
   detector: Detector,
   raw: string,
   labelling: Labelling,

@@ -25,6 +25,8 @@ interface Heading {
 
 const NEAR_CHARS_MAX = 300;
 const TRAILING_LABEL_CHARS_MAX = 32;
+const LEAD_IN_CHARS_MAX = 60;
+const SENTENCE_CHARS_MAX = 80;
 const DELIMITERS = ['\t', ';', '|', ','];
 /** The text allowed between a label and its number: the rest of the word, "number", punctuation, a dialling code. */
 const LEAD_IN =
@@ -44,10 +46,10 @@ export function labelSequences(): [number[], LabelKind][] {
  * from left to right, and `close`.
  */
 export class NumberLabels {
-  readonly #named = new Set<LabelKind>();
+  readonly #seenKinds = new Set<LabelKind>();
   #labels: Label[] = [];
-  /** The number of labels that have been passed. */
-  #passed = 0;
+  /** The first label that the scan has not yet reached. */
+  #nextLabelIndex = 0;
   /** Where each kind was last named, or last found in a list that follows its name. */
   readonly #lastNamed = new Map<LabelKind, number>();
   readonly #lastListed = new Map<Detector, number>();
@@ -59,7 +61,7 @@ export class NumberLabels {
 
   add(kind: LabelKind, end: number): void {
     this.#labels.push({ kind, end });
-    this.#named.add(kind);
+    this.#seenKinds.add(kind);
   }
 
   open(window: TextWindow): void {
@@ -68,23 +70,24 @@ export class NumberLabels {
   }
 
   close(): void {
-    this.#passTo(this.#window.to - 1);
-    this.#labels = this.#labels.slice(this.#passed);
-    this.#passed = 0;
+    this.#advanceTo(this.#window.to - 1);
+    this.#labels = this.#labels.slice(this.#nextLabelIndex);
+    this.#nextLabelIndex = 0;
   }
 
   /** Whether the text so far has a label for the detector at all. */
   hasLabelFor(detector: Detector): boolean {
-    return this.#named.has(detector);
+    return this.#seenKinds.has(detector);
   }
 
   /** `start` and `end` are positions in the window. */
   classify(detector: Detector, start: number, end: number): Labelling {
-    this.#passTo(start);
-    const byColumn = this.#byColumn(detector, start);
-    if (byColumn === 'own' || this.#leadsTo(detector, start) || this.#follows(detector, end)) return 'own';
+    this.#advanceTo(start);
+    const byColumn = this.#classifyByColumn(detector, start);
+    if (byColumn === 'own' || this.#hasLeadingLabel(detector, start) || this.#hasTrailingLabel(detector, end))
+      return 'own';
     if (byColumn === 'other') return 'other';
-    if (this.#leadsTo('other', start)) return this.#isInSentence(detector, start) ? 'near' : 'other';
+    if (this.#hasLeadingLabel('other', start)) return this.#isInSentence(detector, start) ? 'near' : 'other';
     if (byColumn === 'none') return 'none';
     const last = Math.max(
       this.#lastNamed.get(detector) ?? -Infinity,
@@ -94,33 +97,36 @@ export class NumberLabels {
   }
 
   /** A label stays in force through a list of valid numbers, however long. */
-  noteListed(detector: Detector, end: number): void {
+  markListed(detector: Detector, end: number): void {
     this.#lastListed.set(detector, end + this.#window.offset);
   }
 
-  #leadsTo(kind: LabelKind, start: number): boolean {
+  #hasLeadingLabel(kind: LabelKind, start: number): boolean {
     const from = (this.#lastNamed.get(kind) ?? -Infinity) - this.#window.offset;
-    return start - from <= 60 && LEAD_IN.test(this.#window.text.slice(from, start));
+    return start - from <= LEAD_IN_CHARS_MAX && LEAD_IN.test(this.#window.text.slice(from, start));
   }
 
   /** As in "the card for this order: …". A mention in an earlier sentence or field does not count. */
   #isInSentence(detector: Detector, start: number): boolean {
     const from = (this.#lastNamed.get(detector) ?? -Infinity) - this.#window.offset;
-    return start - from <= 80 && /^\.?[\p{L} '’-]*[,:]? ?$/u.test(this.#window.text.slice(from, start));
+    return (
+      start - from <= SENTENCE_CHARS_MAX &&
+      /^\.?[\p{L} '’-]*[,:]? ?$/u.test(this.#window.text.slice(from, start))
+    );
   }
 
   /** As in "123456782 (BSN)", "123456782_BSN.pdf" and HL7's "123456782^^^BSN". */
-  #follows(detector: Detector, end: number): boolean {
+  #hasTrailingLabel(detector: Detector, end: number): boolean {
     const { text, offset } = this.#window;
     if (!text.startsWith(' (', end) && text[end] !== '_' && text[end] !== '^') return false;
-    const next = this.#labels[this.#passed];
+    const next = this.#labels[this.#nextLabelIndex];
     return next?.kind === detector && next.end - offset - end <= TRAILING_LABEL_CHARS_MAX;
   }
 
-  #passTo(position: number): void {
+  #advanceTo(position: number): void {
     const { offset, from } = this.#window;
-    for (; this.#passed < this.#labels.length; this.#passed += 1) {
-      const { kind, end } = this.#labels[this.#passed]!;
+    for (; this.#nextLabelIndex < this.#labels.length; this.#nextLabelIndex += 1) {
+      const { kind, end } = this.#labels[this.#nextLabelIndex]!;
       if (end - offset > position) return;
       this.#lastNamed.set(kind, end);
       if (this.#enterLine(Math.max(from, end - offset))) this.#readHeading();
@@ -150,7 +156,7 @@ export class NumberLabels {
     const columnAt = columnIndexes(line, delimiter);
     const kinds = new Map<number, Set<LabelKind>>();
     let hasDetector = false;
-    for (let i = this.#passed; (this.#labels[i]?.end ?? Infinity) - offset <= end; i += 1) {
+    for (let i = this.#nextLabelIndex; (this.#labels[i]?.end ?? Infinity) - offset <= end; i += 1) {
       const label = this.#labels[i]!;
       const column = columnAt[label.end - offset - start]!;
       kinds.set(column, (kinds.get(column) ?? new Set<LabelKind>()).add(label.kind));
@@ -164,7 +170,7 @@ export class NumberLabels {
   }
 
   /** Null if the number is not in a table, or its heading does not help. */
-  #byColumn(detector: Detector, position: number): Labelling | null {
+  #classifyByColumn(detector: Detector, position: number): Labelling | null {
     const heading = this.#heading;
     if (heading === null) return null;
     this.#enterLine(position);
@@ -192,9 +198,9 @@ function columnIndexes(line: string, delimiter: string): number[] {
   const columns = [0];
   let column = 0;
   let isQuoted = false;
-  for (let at = 0; at < line.length; at += 1) {
-    if (line[at] === '"' && delimiter !== '\t') isQuoted = !isQuoted;
-    else if (line[at] === delimiter && !isQuoted) column += 1;
+  for (let index = 0; index < line.length; index += 1) {
+    if (line[index] === '"' && delimiter !== '\t') isQuoted = !isQuoted;
+    else if (line[index] === delimiter && !isQuoted) column += 1;
     columns.push(column);
   }
   return columns;

@@ -13,46 +13,46 @@ export function compilePatternSearch(pattern: string): (onFound: (value: string)
   const forward = compileProgram(source);
   const backward = compileProgram(source, 'backward');
   if (forward === null || backward === null) throw new Error(`${pattern}: not a supported pattern`);
-  const finder = createAutomaton(forward, { hasLines: true });
-  const toStart = createAutomaton(backward, { hasLines: true, isAnchored: true });
-  const toEnd = createAutomaton(forward, { hasLines: true, isAnchored: true });
+  const finder = createAutomaton(forward, { isMultiline: true });
+  const toStart = createAutomaton(backward, { isMultiline: true, isAnchored: true });
+  const toEnd = createAutomaton(forward, { isMultiline: true, isAnchored: true });
   return (onFound) => {
-    let carried = finder.start(END);
+    let carriedStateSet = finder.start(END);
     let position = 1;
     let previousEnd = 1;
     return ({ text, to, offset }) => {
-      let set = carried;
+      let stateSet = carriedStateSet;
       let at = position - offset;
       while (at < to) {
         const unit = text.charCodeAt(at);
-        const cached = unit < 128 ? set.afterAscii[unit] : undefined;
+        const cached = unit < 128 ? stateSet.afterAscii[unit] : undefined;
         if (cached !== undefined && cached.hasMatch === false) {
-          set = cached;
+          stateSet = cached;
           at += 1;
           continue;
         }
         const code = text.codePointAt(at)!;
-        set = advance(finder, set, code);
-        if (set.hasMatch) {
+        stateSet = advance(finder, stateSet, code);
+        if (stateSet.hasMatch) {
           const start = matchStart(toStart, text, at, Math.max(previousEnd - offset, at - CONTEXT_CHARS + 2));
           const end = matchEnd(toEnd, text, start, at);
           if (end > start) {
             onFound(text.slice(start, end).toLowerCase());
             previousEnd = end + offset;
-            set = finder.start(codeBefore(text, end));
+            stateSet = finder.start(codeBefore(text, end));
             at = end;
             continue;
           }
         }
-        at += width(code);
+        at += codeUnitCount(code);
       }
-      carried = set;
+      carriedStateSet = stateSet;
       position = at + offset;
     };
   };
 }
 
-const width = (code: number): number => (code > 0xffff ? 2 : 1);
+const codeUnitCount = (code: number): number => (code > 0xffff ? 2 : 1);
 
 function codeBefore(text: string, at: number): number {
   const pair = text.codePointAt(at - 2) ?? 0;
@@ -61,12 +61,12 @@ function codeBefore(text: string, at: number): number {
 
 function matchStart(automaton: Automaton, text: string, end: number, floor: number): number {
   let start = floor;
-  let set = automaton.start(text.codePointAt(end)!);
-  for (let at = end; at >= floor && set.states.length > 0; ) {
+  let stateSet = automaton.start(text.codePointAt(end)!);
+  for (let at = end; at >= floor && stateSet.states.length > 0; ) {
     const code = codeBefore(text, at);
-    set = advance(automaton, set, code);
-    if (set.hasMatch) start = at;
-    at -= width(code);
+    stateSet = advance(automaton, stateSet, code);
+    if (stateSet.hasMatch) start = at;
+    at -= codeUnitCount(code);
   }
   return start;
 }
@@ -74,12 +74,12 @@ function matchStart(automaton: Automaton, text: string, end: number, floor: numb
 function matchEnd(automaton: Automaton, text: string, start: number, firstEnd: number): number {
   const limit = Math.min(text.length, firstEnd + CONTEXT_CHARS);
   let end = firstEnd;
-  let set = automaton.start(codeBefore(text, start));
-  for (let at = start; at < limit && set.states.length > 0; ) {
+  let stateSet = automaton.start(codeBefore(text, start));
+  for (let at = start; at < limit && stateSet.states.length > 0; ) {
     const code = text.codePointAt(at)!;
-    set = advance(automaton, set, code);
-    if (set.hasMatch && at > end) end = at;
-    at += width(code);
+    stateSet = advance(automaton, stateSet, code);
+    if (stateSet.hasMatch && at > end) end = at;
+    at += codeUnitCount(code);
   }
   return end;
 }

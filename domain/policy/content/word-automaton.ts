@@ -31,10 +31,10 @@ export class WordAutomaton<Value> {
     for (let depth = 0; pending.length > 0; depth += 1) {
       for (const sequence of pending) {
         const symbol = sequence.symbols[depth]!;
-        const slot = this.#slot(sequence.state, symbol);
+        const slot = this.#findSlot(sequence.state, symbol);
         if (this.#slots[slot] === 0) this.#add(count++, slot, sequence.state, symbol);
         sequence.state = this.#slots[slot]!;
-        if (depth === sequence.symbols.length - 1) this.#endAt(sequence.state, sequence.value);
+        if (depth === sequence.symbols.length - 1) this.#addOutput(sequence.state, sequence.value);
       }
       pending = pending.filter(({ symbols }) => symbols.length > depth + 1);
     }
@@ -87,7 +87,7 @@ export class WordAutomaton<Value> {
     this.#output[state] = this.#output[fallback]!;
   }
 
-  #endAt(state: number, value: Value): void {
+  #addOutput(state: number, value: Value): void {
     this.#output[state] = state;
     const values = this.#values.get(state) ?? [];
     if (!values.includes(value)) values.push(value);
@@ -96,13 +96,13 @@ export class WordAutomaton<Value> {
 
   #follow(state: number, symbol: number): number {
     for (let at = state; ; at = this.#fallback[at]!) {
-      const next = this.#slots[this.#slot(at, symbol)]!;
+      const next = this.#slots[this.#findSlot(at, symbol)]!;
       if (next !== 0 || at === 0) return next;
     }
   }
 
   /** The slot of an edge, or the free slot where it belongs. */
-  #slot(parent: number, symbol: number): number {
+  #findSlot(parent: number, symbol: number): number {
     const mask = this.#slots.length - 1;
     const hash = Math.imul(parent * 67 + symbol, 0x9e3779b1);
     for (let slot = (hash ^ (hash >>> 15)) & mask; ; slot = (slot + 1) & mask) {

@@ -18,7 +18,7 @@ export const IGNORED = 5;
 
 const UNSPACED =
   /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\p{Cs}]/u;
-const PLAIN: Readonly<Record<string, string>> = {
+const FOLDED_LETTERS: Readonly<Record<string, string>> = {
   ß: 'ss',
   œ: 'oe',
   æ: 'ae',
@@ -42,7 +42,9 @@ function classify(code: number): number {
   const character = String.fromCharCode(code);
   const lower = character.toLowerCase();
   const hasAccents = /[\p{sc=Latin}\p{sc=Greek}]/u.test(lower);
-  const [first = GAP, second = GAP] = (PLAIN[lower] ?? (hasAccents ? lower.normalize('NFD') : lower)[0]!)
+  const [first = GAP, second = GAP] = (
+    FOLDED_LETTERS[lower] ?? (hasAccents ? lower.normalize('NFD') : lower)[0]!
+  )
     .split('')
     .map((folded) => (/[a-z\d]/.test(folded) ? Number.parseInt(folded, 36) + 1 : folded.charCodeAt(0)));
   CLASSES[code] = detectKind(character) | (first << 3) | (second << 19);

@@ -46,23 +46,31 @@ export type RuleSetLookup = (recipient: string) => CompiledRuleSet;
 
 export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past: overriddenRules, isPortalCopy } = view;
-  const others = new Map([...recipients, ...(view.others ?? [])].map((party) => [party.address, party]));
+  const factsByAddress = new Map(
+    [...recipients, ...(view.others ?? [])].map((party) => [party.address, party]),
+  );
   const planForRecipient = (
     recipient: RecipientFacts,
-    others: ReadonlyMap<string, RecipientFacts>,
+    factsByAddress: ReadonlyMap<string, RecipientFacts>,
   ): RecipientPlan =>
     planWithFirstDecision(ruleSetFor(recipient.address), recipient, overriddenRules, (ruleSet) =>
-      applyRules(ruleSet, recipient, others),
+      applyRules(ruleSet, recipient, factsByAddress),
     );
   const applyRules = (
     ruleSet: CompiledRuleSet,
     recipient: RecipientFacts,
-    others: ReadonlyMap<string, RecipientFacts>,
+    factsByAddress: ReadonlyMap<string, RecipientFacts>,
   ): RecipientPlan => {
     const planFor = (facts: RecipientFacts): RecipientPlan =>
-      planWithConversation(ruleSet, mail, facts, overriddenRules, others);
+      planWithConversation(ruleSet, mail, facts, overriddenRules, factsByAddress);
     const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
-    const delegateView = { ruleSet, mail: effectiveFacts(mail, planned), recipient, overriddenRules, others };
+    const delegateView: DelegateView = {
+      ruleSet,
+      mail: effectiveFacts(mail, planned),
+      recipient,
+      overriddenRules,
+      factsByAddress,
+    };
     const complete = planTlsFallback(
       planDelegates(planKeys(planned, mail, recipient), delegateView),
       mail,
@@ -70,16 +78,16 @@ export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): Recipient
     );
     return withMonitors(complete, delegateView);
   };
-  const hasFailures = [...others.values()].some((party) => allFailedLookups(party).length > 0);
+  const hasFailures = [...factsByAddress.values()].some((party) => allFailedLookups(party).length > 0);
   const othersWithKeys = hasFailures
-    ? new Map([...others].map(([address, party]) => [address, withKeysAssumed(party)]))
+    ? new Map([...factsByAddress].map(([address, party]) => [address, withKeysAssumed(party)]))
     : null;
   const planBeforeScan = (recipient: RecipientFacts): RecipientPlan => {
     if (isPortalCopy) return planPortalCopy(recipient.address, ruleSetFor(recipient.address));
-    const plan = planForRecipient(recipient, others);
+    const plan = planForRecipient(recipient, factsByAddress);
     if (!othersWithKeys) return plan;
     const withKeys = planForRecipient(withKeysAssumed(recipient), othersWithKeys);
-    const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => others.get(protectFor) ?? []);
+    const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => factsByAddress.get(protectFor) ?? []);
     const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
     return planFailedLookup(plan, withKeys, failed, mail);
   };
@@ -106,6 +114,8 @@ function planPortalCopy(recipient: string, { book }: CompiledRuleSet): Recipient
   };
   const reasons = [reason('step.portalCopy')];
   const scan = portalCopyScan(book.rules);
-  const asks = scan && { asks: { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan } };
-  return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, ...asks, reasons };
+  const sideEffects = scan && {
+    asks: { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan },
+  };
+  return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, ...sideEffects, reasons };
 }

@@ -6,7 +6,7 @@
 import { getSignInMethods } from '../actions.ts';
 import { getUserFacts } from '../conditions/directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
-import { candidateRules, evaluateRule } from '../rules/candidate-rules.ts';
+import { evaluateRule, findCandidateRules } from '../rules/candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
 
 /** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
@@ -23,7 +23,7 @@ export function requiredDirectoryLookups(
   // A command that would remove protection is ignored, so the rules are also evaluated without commands.
   const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
   const candidates = variants.map((variant) =>
-    candidateRules(ruleSet, variant, recipient, overriddenRules, true),
+    findCandidateRules(ruleSet, variant, recipient, overriddenRules, true),
   );
   const parties = new Set(candidates.flatMap((candidate) => [...candidate.unknownParties]));
   for (const monitor of ruleSet.monitors)

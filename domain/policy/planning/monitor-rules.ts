@@ -43,8 +43,8 @@ export function monitorReasons(
 }
 
 export function reachedMonitors(ruleSet: CompiledRuleSet, decidedBy: string | null): CompiledRule[] {
-  const end = rulePosition(ruleSet, decidedBy);
-  return ruleSet.monitors.filter(({ position }) => position < end);
+  const decidingPosition = rulePosition(ruleSet, decidedBy);
+  return ruleSet.monitors.filter(({ position }) => position < decidingPosition);
 }
 
 /** From the actions alone: keys are not looked up for a rule that does not act. */

@@ -16,12 +16,18 @@ export function planWithCommands(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  others?: ReadonlyMap<string, RecipientFacts>,
+  factsByAddress?: ReadonlyMap<string, RecipientFacts>,
 ): RecipientPlan {
-  const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, others);
+  const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, factsByAddress);
   if (mail.commands.size === 0 || ruleSet.book.commandsMayUnprotect) return plan;
   if (!leavesUnencrypted(plan, mail, recipient)) return plan;
-  const plainPlan = planUnderUncertainty(ruleSet, omitCommands(mail), recipient, overriddenRules, others);
+  const plainPlan = planUnderUncertainty(
+    ruleSet,
+    omitCommands(mail),
+    recipient,
+    overriddenRules,
+    factsByAddress,
+  );
   // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
   // sent at all.
   if (plainPlan.rule === null || leavesUnencrypted(plainPlan, mail, recipient)) return plan;

@@ -29,9 +29,9 @@ export function withContentFindings(
   planFor: (recipient: RecipientFacts) => RecipientPlan,
 ): RecipientPlan {
   if (!recipient.content) return plan;
-  const end = rulePosition(ruleSet, plan.rule);
+  const decidingPosition = rulePosition(ruleSet, plan.rule);
   const findings = ruleSet.rules.flatMap((rule) =>
-    rule.position > end ? [] : ruleFindings(rule, recipient),
+    rule.position > decidingPosition ? [] : ruleFindings(rule, recipient),
   );
   if (findings.length === 0) return plan;
   const searches = ruleSet.rules.flatMap((rule) => rule.searches);

@@ -18,10 +18,10 @@ export function planWithConversation(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  others?: ReadonlyMap<string, RecipientFacts>,
+  factsByAddress?: ReadonlyMap<string, RecipientFacts>,
 ): RecipientPlan {
   const planWith = (facts: MailFacts): RecipientPlan =>
-    planWithCommands(ruleSet, facts, recipient, overriddenRules, others);
+    planWithCommands(ruleSet, facts, recipient, overriddenRules, factsByAddress);
   const plan = planWithInferredCommands(mail, planWith);
   if (!mail.conversation || (mail.conversation === 'encrypted' && !ruleSet.testsConversation)) return plan;
   const ordinary = planWithInferredCommands(withoutConversation(mail), planWith);

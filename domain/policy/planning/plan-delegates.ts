@@ -18,7 +18,7 @@ export interface DelegateView {
   /** The `hold` rules that an operator has overridden for this message. */
   readonly overriddenRules: readonly string[];
   /** As for `planRecipient`. */
-  readonly others?: ReadonlyMap<string, RecipientFacts>;
+  readonly factsByAddress?: ReadonlyMap<string, RecipientFacts>;
 }
 
 export function planDelegates(plan: RecipientPlan, view: DelegateView): RecipientPlan {
@@ -44,7 +44,7 @@ export function planDelegates(plan: RecipientPlan, view: DelegateView): Recipien
 /** Returns the delegate's copies, or the reason why there are none. */
 function planDelegateCopies(
   delegate: DelegateFacts,
-  { ruleSet, mail, recipient, overriddenRules, others }: DelegateView,
+  { ruleSet, mail, recipient, overriddenRules, factsByAddress }: DelegateView,
 ): Copy[] | Reason {
   if (!delegate.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
     return reason('cause.private');
@@ -54,7 +54,7 @@ function planDelegateCopies(
     mail,
     asDelegate(recipient, delegate),
     overriddenRules,
-    others,
+    factsByAddress,
   );
   if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);

@@ -38,19 +38,28 @@ export function planWithFirstDecision(
     return current;
   if (firstDecision.obstacle) return quarantine(current, firstDecision, recipient);
 
-  const earlier = withoutQueuedCopies(planWith(compileFirstRule(ruleSet, firstDecision)), firstDecision);
+  const firstRulePlan = withoutQueuedCopies(
+    planWith(compileFirstRule(ruleSet, firstDecision)),
+    firstDecision,
+  );
   const required =
-    firstDecision.encrypted.length > 0 ? firstDecision.encrypted : requiredByRule(earlier, firstDecision);
-  if (!hasLostKey && meetsRequirements(current, required, firstDecision) && !losesStripping(current, earlier))
+    firstDecision.encrypted.length > 0
+      ? firstDecision.encrypted
+      : requiredByRule(firstRulePlan, firstDecision);
+  if (
+    !hasLostKey &&
+    meetsRequirements(current, required, firstDecision) &&
+    !losesStripping(current, firstRulePlan)
+  )
     return current;
-  const canEnd = isDelivered(earlier) || (wasWaiting && lacksKey(earlier));
-  if (!canEnd || !meetsRequirements(earlier, required, firstDecision))
+  const isFirstPlanUsable = isDelivered(firstRulePlan) || (wasWaiting && lacksKey(firstRulePlan));
+  if (!isFirstPlanUsable || !meetsRequirements(firstRulePlan, required, firstDecision))
     return quarantine(current, firstDecision, recipient);
-  const asks = current.asks?.scan && { ...current.asks, ...earlier.asks, scan: current.asks.scan };
+  const asks = current.asks?.scan && { ...current.asks, ...firstRulePlan.asks, scan: current.asks.scan };
   return {
-    ...earlier,
+    ...firstRulePlan,
     ...(asks && { asks }),
-    reasons: [reason('step.firstDecision.rule'), ...earlier.reasons],
+    reasons: [reason('step.firstDecision.rule'), ...firstRulePlan.reasons],
   };
 }
 
@@ -82,8 +91,8 @@ export const encryptActions = (passes: readonly Pass[]): EncryptAction[] =>
 const isStripped = ({ copies }: RecipientPlan): boolean =>
   copies.some(({ protection }) => protection.stripping);
 
-const losesStripping = (current: RecipientPlan, earlier: RecipientPlan): boolean =>
-  isStripped(earlier) && !isStripped(current) && planLevel(current) === PROTECTION_LEVEL.unencrypted;
+const losesStripping = (current: RecipientPlan, firstRulePlan: RecipientPlan): boolean =>
+  isStripped(firstRulePlan) && !isStripped(current) && planLevel(current) === PROTECTION_LEVEL.unencrypted;
 
 const isDelivered = ({ end }: RecipientPlan): boolean => end.kind === 'delivered';
 
@@ -129,8 +138,8 @@ function compileFirstRule(
 }
 
 /** For a message that was waiting: the protection that its rule gives now, or else the minimum that it accepts. */
-function requiredByRule(earlier: RecipientPlan, { passes }: FirstDecision): EncryptedCopy[] {
-  if (!isStopped(earlier)) return encryptedCopies(earlier);
+function requiredByRule(firstRulePlan: RecipientPlan, { passes }: FirstDecision): EncryptedCopy[] {
+  if (!isStopped(firstRulePlan)) return encryptedCopies(firstRulePlan);
   const ownPasses = passes.filter(({ deliverTo }) => deliverTo === undefined);
   return encryptActions(ownPasses.length > 0 ? ownPasses : passes).map(({ methods, headers = 'copied' }) => ({
     encrypt: methods.includes('tls') ? 'tls' : 'smime',

@@ -21,8 +21,10 @@ export function planTlsFallback(
   const copies = ownCopies.length === 0 && plan.end.kind === 'delivered' ? plan.copies : ownCopies;
   const end = bounceOrQuarantine(mail, 'tls-failed', '');
   if (copies.some(({ protection }) => protection.encrypt === null)) {
-    const cut = plan.reasons.findIndex((step) => Object(step).code === 'step.noEncryption.clear');
-    const steps = cut < 0 ? plan.reasons : plan.reasons.slice(0, cut);
+    const unencryptedStepIndex = plan.reasons.findIndex(
+      (step) => typeof step !== 'string' && step.code === 'step.noEncryption.clear',
+    );
+    const steps = unencryptedStepIndex < 0 ? plan.reasons : plan.reasons.slice(0, unencryptedStepIndex);
     return { ...rest, copies: [], end, reasons: [...steps, reason('step.tls.neverUnencrypted')] };
   }
   if (!hasFailed) return plan;

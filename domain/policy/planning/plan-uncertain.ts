@@ -13,7 +13,7 @@ import { type MailFacts, type RecipientFacts, USER_UNKNOWN } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { formatReason, type Reason, reason } from '../reasons.ts';
 import { serialiseFacts } from '../recorded-facts.ts';
-import { candidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
+import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
 import { protectsAsWell } from './compare-plans.ts';
 import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
@@ -24,22 +24,22 @@ export function planUnderUncertainty(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[] = [],
-  others: ReadonlyMap<string, RecipientFacts> = new Map(),
+  factsByAddress: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
   if (firstMatchDecides(ruleSet, mail, recipient, overriddenRules))
-    return planRecipient(ruleSet, mail, recipient, overriddenRules, others);
+    return planRecipient(ruleSet, mail, recipient, overriddenRules, factsByAddress);
   const planWithRules = (rules: readonly CompiledRule[]): RecipientPlan =>
-    planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, others);
-  const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = candidateRules(
+    planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, factsByAddress);
+  const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = findCandidateRules(
     ruleSet,
     mail,
     recipient,
     overriddenRules,
   );
-  const [unknown] = [...unknownParties].flatMap(
+  const [pendingLookup] = [...unknownParties].flatMap(
     (party) => getUserFacts(party, mail, recipient).unknown ?? [],
   );
-  const isCertain = !unknown && undecidedSearches.length === 0 && !hasUnknownFiles(mail, recipient);
+  const isCertain = !pendingLookup && undecidedSearches.length === 0 && !hasUnknownFiles(mail, recipient);
   if (isCertain && !rules.some(({ combines }) => combines)) return planWithRules(ruleSet.rules);
   const plans = rules.map((rule) => withCombination(planWithRules([{ ...rule, matches: () => true }]), rule));
   if (!hasDefiniteMatch) plans.push(planWithRules([]));
@@ -52,7 +52,7 @@ export function planUnderUncertainty(
   const isSearched = undecidedSearches.every(({ key }) => recipient.content?.[key]);
   const needsOperator =
     undecidedSearches.length > 0 && !(isSearched && overriddenRules.includes(OVERRIDES.unreadable));
-  if (!unknown) {
+  if (!pendingLookup) {
     if (needsOperator) {
       const undecidedIndex = rules.findIndex(({ searches }) =>
         searches.some(({ key }) => key === undecidedSearches[0]?.key),
@@ -65,14 +65,14 @@ export function planUnderUncertainty(
   }
   const singleParty = unknownParties.has('sender') ? 'sender' : 'recipient';
   const party = unknownParties.size > 1 ? 'both' : singleParty;
-  const cause = reason(`cause.directory.${party}`, { directory: unknown.directory });
+  const cause = reason(`cause.directory.${party}`, { directory: pendingLookup.directory });
   const params = { cause, rules: candidates };
   const causeText = formatReason(cause);
-  const inDoubt = { waitMs: unknown.waitMs, why: causeText };
+  const inDoubt = { waitMs: pendingLookup.waitMs, why: causeText };
   const strictest = plans.find((plan) =>
     plans.every((other) => plan === other || protectsAsWell(plan, other)),
   );
-  if (strictest && !needsOperator && unknown.otherwise === 'strictest')
+  if (strictest && !needsOperator && pendingLookup.otherwise === 'strictest')
     return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', params)] };
   return {
     recipient: recipient.address,

@@ -33,7 +33,7 @@ import {
   SMS_FAILURES,
 } from '../steps/encryption.ts';
 import { type Forwarding, planForwardings } from '../steps/forward.ts';
-import { chooseFiles, type FilesChoice } from '../steps/large-files.ts';
+import { type AttachmentChoice, chooseAttachmentHandling } from '../steps/large-files.ts';
 import { protectReply } from '../steps/protected-reply.ts';
 import { chooseRoute } from '../steps/route.ts';
 import { collectSideEffects, type SideEffects } from '../steps/side-effects.ts';
@@ -108,6 +108,7 @@ export interface RecipientPlan {
   /** Set if several rules were combined, because no rule in the rule set then has these passes. */
   readonly passes?: readonly Pass[];
   readonly copies: readonly Copy[];
+  /** The final disposition of the message. `hold` is quarantine, and `back-to-sender` a bounce. */
   readonly end:
     | { readonly kind: 'delivered' }
     | { readonly kind: 'deleted' }
@@ -150,20 +151,20 @@ export const contentEncryption = (method: Method | null): Exclude<Method, 'tls'>
 
 export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt: null, headers: 'copied' };
 
-/** `others` holds facts about the other addresses that the rules refer to (referenced-addresses.ts). */
+/** `factsByAddress` covers the other addresses that the rules refer to (referenced-addresses.ts). */
 export function planRecipient(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[] = [],
-  others: ReadonlyMap<string, RecipientFacts> = new Map(),
+  factsByAddress: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
   const reasons: Reason[] = [];
   let sideEffects: SideEffects | null = null;
   let passes: readonly Pass[] | undefined;
   const direction = getDirection(mail.zone, recipient.isOurs);
   reasons.push(reason(`step.direction.${direction}`));
-  const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
+  const buildPlan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
     recipient: recipient.address,
     rule,
     ...(passes && { passes }),
@@ -174,7 +175,7 @@ export function planRecipient(
   });
   if (direction === 'relay') {
     reasons.push(reason('step.relayDenied'));
-    return plan(null, [], { kind: 'hold', reason: 'relay from outside' });
+    return buildPlan(null, [], { kind: 'hold', reason: 'relay from outside' });
   }
   for (const rule of overriddenRules) {
     const kind = getOverrideKind(rule);
@@ -184,8 +185,9 @@ export function planRecipient(
   if (!chosen) {
     reasons.push(reason('step.noRule'));
     // The operator wanted the message delivered, but no rule says how. It is neither sent unencrypted nor bounced.
-    if (overriddenRules.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
-    return plan(null, [], bounceOrQuarantine(mail, 'no-rule-matches', ''));
+    if (overriddenRules.length > 0)
+      return buildPlan(null, [], { kind: 'hold', reason: 'no other rule matches' });
+    return buildPlan(null, [], bounceOrQuarantine(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
   if (chosen.combines) passes = chosen.rule.passes;
@@ -210,19 +212,19 @@ export function planRecipient(
       if ('copy' in result) copies.push(withStripping(result.copy, stripping));
       else if (result.end.kind === 'hold') {
         const isReleasable = result.end.waitsFor !== undefined && isReleasableBounce(pass, mail, recipient);
-        return plan(name, [], { ...result.end, ...(isReleasable && { override: OVERRIDES.bounce }) });
-      } else return plan(name, copies, withTypoFailure(result.end, chosen.rule, ruleSet, mail));
+        return buildPlan(name, [], { ...result.end, ...(isReleasable && { override: OVERRIDES.bounce }) });
+      } else return buildPlan(name, copies, withTypoFailure(result.end, chosen.rule, ruleSet, mail));
     }
-    for (const forwarding of planForwardings(pass, mail, recipient, others)) {
+    for (const forwarding of planForwardings(pass, mail, recipient, factsByAddress)) {
       // A rule for many recipients may forward to one of them, who must not get the message twice.
       if (!isRedirected(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
       const result = performForwarding(forwarding, reasons);
       // Nothing has been sent yet and no copy may be dropped, so the whole message is quarantined.
-      if (!('copy' in result)) return plan(name, [], result.end);
+      if (!('copy' in result)) return buildPlan(name, [], result.end);
       copies.push(result.copy);
     }
   }
-  return plan(name, copies, { kind: 'delivered' });
+  return buildPlan(name, copies, { kind: 'delivered' });
 }
 
 const withStripping = (copy: Copy, stripping: Stripping | undefined): Copy =>
@@ -282,36 +284,44 @@ function isJournalPass(
 }
 
 function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: Reason[]): PassResult {
-  const find = <Name extends Action['do']>(name: Name): Extract<Action, { do: Name }> | undefined =>
+  const findAction = <Name extends Action['do']>(name: Name): Extract<Action, { do: Name }> | undefined =>
     pass.actions.find((action): action is Extract<Action, { do: Name }> => action.do === name);
-  const hold = find('hold');
+  const hold = findAction('hold');
   if (hold) return { end: { kind: 'hold', reason: hold.reason ?? 'held by rule', byRule: true } };
-  if (find('delete')) return { end: { kind: 'deleted' } };
-  const bounce = find('backToSender');
+  if (findAction('delete')) return { end: { kind: 'deleted' } };
+  const bounce = findAction('backToSender');
   if (bounce) return { end: bounceOrQuarantine(mail, 'no-rule-matches', bounce.text ?? '') };
   const isJournal = isJournalPass(pass, mail, recipient);
   const deliverTo = isJournal ? recipient.address : (pass.deliverTo ?? recipient.address);
   const headerEdits = pass.actions.flatMap(toHeaderEdits);
-  const route = () => chooseRoute(find('route')?.via, pass.deliverTo, recipient, reasons);
-  if (find('nothing')) {
+  const route = () => chooseRoute(findAction('route')?.via, pass.deliverTo, recipient, reasons);
+  if (findAction('nothing')) {
     reasons.push(reason('step.unchanged'));
     const unchanged = { untouched: true, decrypt: false, verify: null, protection: UNPROTECTED, headerEdits };
     return { copy: { deliverTo, ...unchanged, ...(isJournal && { isJournal }), ...route() } };
   }
   const encryption = chooseEncryption(pass, mail, recipient, reasons);
   if ('impossible' in encryption) return { end: endWithoutKey(encryption, mail) };
-  const files = chooseFiles(find('linkFiles'), encryption.method, mail, recipient, deliverTo, reasons);
+  const files = chooseAttachmentHandling(
+    findAction('linkFiles'),
+    encryption.method,
+    mail,
+    recipient,
+    deliverTo,
+    reasons,
+  );
   if ('impossible' in files) return { end: endWithoutMailbox(files, mail) };
-  const sign = trustedSigning(find('sign'), encryption.method, mail, recipient, reasons);
+  const sign = dropUntrustedSigning(findAction('sign'), encryption.method, mail, recipient, reasons);
   const signature = chooseSignature(sign, contentEncryption(encryption.method), mail, reasons);
   if ('end' in signature) return signature;
   const { form } = recipient;
   if (form?.signForm && signature.method) reasons.push(reason(`step.profileSignature.${form.signForm}`));
   if (form?.headers && encryption.method && encryption.method !== 'tls')
     reasons.push(reason('step.profileHidesSubject'));
-  const verify = find('verify');
-  const attachKeys = find('attachKeys');
-  const expiresAfterDays = encryption.method === 'webmail' ? find('encrypt')?.expiresAfterDays : undefined;
+  const verify = findAction('verify');
+  const attachKeys = findAction('attachKeys');
+  const expiresAfterDays =
+    encryption.method === 'webmail' ? findAction('encrypt')?.expiresAfterDays : undefined;
   if (mail.isCalendar && (contentEncryption(encryption.method) ?? signature.method) !== null)
     reasons.push(reason('step.meetingWarning'));
   return {
@@ -319,26 +329,26 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
       deliverTo,
       untouched: false,
       ...(isJournal && encryption.method === 'tls' && { untouched: true, isJournal }),
-      decrypt: find('decrypt') !== undefined,
+      decrypt: findAction('decrypt') !== undefined,
       verify: verify
         ? { tagSubject: verify.tagSubject, ...(verify.inBody && { inBody: verify.inBody }) }
         : null,
       protection: {
         sign: signature.method,
-        signForm: form?.signForm ?? find('sign')?.form ?? 'clear',
+        signForm: form?.signForm ?? findAction('sign')?.form ?? 'clear',
         ...(signature.signsNotification && { signsNotification: signature.signsNotification }),
         ...(signature.timeStamp && { timeStamp: signature.timeStamp }),
         ...(signature.signAs && { signAs: signature.signAs }),
         encrypt: encryption.method,
         ...(encryption.tlsLevel && { tlsLevel: encryption.tlsLevel }),
         ...(encryption.preferred && { preferred: encryption.preferred }),
-        headers: form?.headers ?? find('encrypt')?.headers ?? 'copied',
+        headers: form?.headers ?? findAction('encrypt')?.headers ?? 'copied',
         ...(encryption.toClient && { toClient: true }),
         ...(encryption.signIn && { signIn: encryption.signIn }),
       },
       headerEdits,
       ...(expiresAfterDays && { expiresAfterDays }),
-      ...(files.areSeparate && { linksFiles: true }),
+      ...(files.areLinked && { linksFiles: true }),
       ...(files.signIn && { filesSignIn: files.signIn }),
       ...(attachKeys && { keys: attachKeys.kinds }),
       ...route(),
@@ -361,7 +371,7 @@ function endWithoutSms(
 }
 
 function endWithoutMailbox(
-  { impossible, obstacle }: Extract<FilesChoice, { impossible: unknown }>,
+  { impossible, obstacle }: Extract<AttachmentChoice, { impossible: unknown }>,
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (obstacle) return endWithoutSms(obstacle, impossible, ['webmail'], mail);
@@ -393,7 +403,7 @@ function endWithoutKey(
 const notSigned = (cause: Reason): Reason => reason('step.notSigned', { cause });
 
 /** Drops a signature that the recipient's mail client would warn about, if the rule says so. */
-function trustedSigning(
+function dropUntrustedSigning(
   action: Extract<Action, { do: 'sign' }> | undefined,
   encryption: Method | null,
   mail: MailFacts,

@@ -2,7 +2,7 @@
 
 import type { ContentSearch } from '../conditions/content-condition.ts';
 import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
-import { candidateRules, evaluateRule } from '../rules/candidate-rules.ts';
+import { evaluateRule, findCandidateRules } from '../rules/candidate-rules.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { reachedMonitors } from './monitor-rules.ts';
 import { leavesUnencrypted, omitCommands } from './plan-commands.ts';
@@ -38,7 +38,7 @@ const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules
   );
   return variants.flatMap((facts) => {
     const searchesFor = (variant: MailFacts): ContentSearch[] =>
-      filterMissing(candidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
+      filterMissing(findCandidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
     const searches = searchesFor(mail);
     // A command that would remove protection is ignored (plan-commands.ts).
     const mayIgnoreCommands =

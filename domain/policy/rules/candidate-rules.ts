@@ -9,10 +9,10 @@
 import { compileAttachmentMatch, hasUnknownFiles } from '../conditions/attachment-condition.ts';
 import { type Condition, compileCondition } from '../conditions/condition.ts';
 import type { PartialMatch } from '../conditions/condition-kind.ts';
-import { type ContentSearch, contentTest } from '../conditions/content-condition.ts';
+import { type ContentSearch, getContentTest } from '../conditions/content-condition.ts';
 import { getUserFacts, type Party } from '../conditions/directory-conditions.ts';
 import { AUTHENTICATION_CONDITIONS } from '../conditions/message-conditions.ts';
-import { OPPOSITE } from '../conditions/partial-match.ts';
+import { NEGATED_MATCH } from '../conditions/partial-match.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
@@ -30,7 +30,7 @@ interface Evaluation {
   /** Collects the searches that left a condition on content undecided. */
   readonly undecidedSearches: ContentSearch[];
   /** SPF, DKIM and the other authentication checks have not run yet. */
-  readonly isEarly: boolean;
+  readonly isBeforeAuthentication: boolean;
 }
 
 type Evaluator = (evaluation: Evaluation) => PartialMatch;
@@ -45,7 +45,7 @@ export interface CandidateRules {
   readonly undecidedSearches: readonly ContentSearch[];
 }
 
-/** True for nearly all messages, unless rules test content. Otherwise the decision needs `candidateRules`. */
+/** True for nearly all messages, unless rules test content. Otherwise the decision needs `findCandidateRules`. */
 export function firstMatchDecides(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
@@ -66,12 +66,12 @@ const hasUnknownFacts = (ruleSet: CompiledRuleSet, mail: MailFacts, recipient: R
   hasUnknownFiles(mail, recipient) ||
   needsDecryptedTypes(ruleSet.book, mail, recipient);
 
-export function candidateRules(
+export function findCandidateRules(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  isEarly = false,
+  isBeforeAuthentication = false,
 ): CandidateRules {
   const unknownParties = new Set<Party>();
   const rules: CompiledRule[] = [];
@@ -79,9 +79,9 @@ export function candidateRules(
   /** The combination of the requested rules that certainly match. */
   let requested: CompiledRule | undefined;
   const possiblyRequested: CompiledRule[] = [];
-  const filterRules = isEarly ? earlyFilter : filter;
+  const filterRules = isBeforeAuthentication ? preAuthenticationFilter : filter;
   const decidingRule = filterRules(ruleSet.rules, mail, recipient, (rule, facts) => {
-    if (isSkipped(rule.rule, overriddenRules)) return 'on';
+    if (isSkipped(rule.rule, overriddenRules)) return 'continue';
     const ruleSearches: ContentSearch[] = [];
     const evaluate = getEvaluator(ruleSet, rule);
     const result = evaluate({
@@ -89,7 +89,7 @@ export function candidateRules(
       recipient: facts,
       unknownParties,
       undecidedSearches: ruleSearches,
-      isEarly,
+      isBeforeAuthentication,
     });
     if (result === 'never') return 'never';
     // An operator has released the message from the quarantine that this uncertainty caused.
@@ -99,7 +99,7 @@ export function candidateRules(
         : overriddenRules.includes(OVERRIDES.unreadable) &&
           stopsMessage(rule) &&
           ruleSearches.every(({ key }) => facts.content?.[key]);
-    if (result === 'perhaps' && unknownParties.size === 0 && isReleased) return 'on';
+    if (result === 'perhaps' && unknownParties.size === 0 && isReleased) return 'continue';
     undecidedSearches.push(...ruleSearches);
     const combined = requested ? combineRules(requested, rule) : rule;
     const isRequest = isRequested(rule, mail, facts);
@@ -110,7 +110,7 @@ export function candidateRules(
       if (isRequest) possiblyRequested.push(combined);
     } else if (isRequest) requested = combined;
     else rules.push(combined);
-    return result === 'always' && !isRequest ? 'end' : 'on';
+    return result === 'always' && !isRequest ? 'stop' : 'continue';
   });
   if (!decidingRule && requested) rules.push(requested);
   return {
@@ -132,19 +132,22 @@ export function evaluateRule(
   rule: CompiledRule,
   mail: MailFacts,
   recipient: RecipientFacts,
-  isEarly = false,
+  isBeforeAuthentication = false,
 ): Pick<CandidateRules, 'unknownParties' | 'undecidedSearches'> & { readonly match: PartialMatch } {
   const unknownParties = new Set<Party>();
   const undecidedSearches: ContentSearch[] = [];
   return {
-    match: getEvaluator(ruleSet, rule)({ mail, recipient, unknownParties, undecidedSearches, isEarly }),
+    match: getEvaluator(
+      ruleSet,
+      rule,
+    )({ mail, recipient, unknownParties, undecidedSearches, isBeforeAuthentication }),
     unknownParties,
     undecidedSearches,
   };
 }
 
 const filter = createRuleFilter<CompiledRule>();
-const earlyFilter = createRuleFilter<CompiledRule>();
+const preAuthenticationFilter = createRuleFilter<CompiledRule>();
 
 /** Compiled the first time a rule is uncertain, which never happens for most rule sets. */
 const evaluatorCache = new WeakMap<CompiledRule, Evaluator>();
@@ -164,7 +167,7 @@ function getEvaluator({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): E
 function compileEvaluator(condition: Condition, definitions: Definitions): Evaluator {
   if ('not' in condition) {
     const member = compileEvaluator(condition.not, definitions);
-    return (evaluation) => OPPOSITE[member(evaluation)];
+    return (evaluation) => NEGATED_MATCH[member(evaluation)];
   }
   if ('all' in condition) return compileGroup(condition.all, definitions, 'never', 'always');
   if ('any' in condition) return compileGroup(condition.any, definitions, 'always', 'never');
@@ -173,7 +176,7 @@ function compileEvaluator(condition: Condition, definitions: Definitions): Evalu
     return ({ mail, recipient }) => result(mail, recipient);
   }
   if ('content' in condition) {
-    const { search, match } = contentTest(condition.content, definitions);
+    const { search, match } = getContentTest(condition.content, definitions);
     return ({ recipient, undecidedSearches }) => {
       const result = match(recipient);
       if (result === 'perhaps') undecidedSearches.push(search);
@@ -183,11 +186,11 @@ function compileEvaluator(condition: Condition, definitions: Definitions): Evalu
   const test = compileCondition(condition, definitions);
   const party = findTestedParty(condition);
   const needsAuthentication = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in condition);
-  return ({ mail, recipient, unknownParties, isEarly }) => {
-    if (needsAuthentication && isEarly) return 'perhaps';
+  return ({ mail, recipient, unknownParties, isBeforeAuthentication }) => {
+    if (needsAuthentication && isBeforeAuthentication) return 'perhaps';
     const matches = test(mail, recipient);
-    const unknown = party && getUserFacts(party, mail, recipient).unknown;
-    if (!party || !unknown || (matches && !unknown.isOld)) return matches ? 'always' : 'never';
+    const pendingLookup = party && getUserFacts(party, mail, recipient).unknown;
+    if (!party || !pendingLookup || (matches && !pendingLookup.isOld)) return matches ? 'always' : 'never';
     unknownParties.add(party);
     return 'perhaps';
   };

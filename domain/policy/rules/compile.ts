@@ -2,7 +2,7 @@
 
 import { compileCondition, flattenConditions } from '../conditions/condition.ts';
 import type { Test } from '../conditions/condition-kind.ts';
-import { type ContentSearch, contentTest } from '../conditions/content-condition.ts';
+import { type ContentSearch, getContentTest } from '../conditions/content-condition.ts';
 import { compileOperand } from '../conditions/named-lists.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
@@ -39,7 +39,7 @@ export interface CompiledRuleSet {
   /** Whether one of `rules` has the condition `protectedConversation`. */
   readonly testsConversation: boolean;
   /** Whether this author's encrypted messages start no protected conversation. */
-  readonly encryptsEverything: (address: string) => boolean;
+  readonly isConversationException: (address: string) => boolean;
 }
 
 /** The rule set must have passed `parseRuleSet`. */
@@ -51,13 +51,13 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     matches: compileCondition(rule.when, definitions),
     isConfidential: confidentialTest(rule, definitions),
     searches: flattenConditions(rule.when).flatMap((condition) =>
-      'content' in condition ? [contentTest(condition.content, definitions).search] : [],
+      'content' in condition ? [getContentTest(condition.content, definitions).search] : [],
     ),
     requests: requestConditions(rule, source).map((request) => compileCondition(request, definitions)),
   }));
   const rules = enabled.filter(({ rule }) => !rule.monitor);
   const monitors = enabled.filter(({ rule }) => rule.monitor);
-  const encryptsEverything = compileOperand(
+  const isConversationException = compileOperand(
     source.conversationExceptions ?? [],
     'address',
     definitions.lists,
@@ -67,7 +67,7 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     rules,
     monitors,
     testsRequests: rules.some(({ requests }) => requests.length > 0),
-    encryptsEverything,
+    isConversationException,
     testsConversation: rules.some(({ rule }) => testsConversation(rule)),
     testsContent: rules.some(({ searches }) => searches.length > 0),
   };
@@ -98,7 +98,7 @@ export function chooseRule(
 ): CompiledRule | null {
   return filter(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
     if (!matches(mail, facts)) return 'never';
-    return isSkipped(rule, overriddenRules) ? 'on' : 'end';
+    return isSkipped(rule, overriddenRules) ? 'continue' : 'stop';
   });
 }
 

@@ -32,7 +32,7 @@ export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem
           partialMatch(rule.when, withoutCommand) !== 'never';
         if (isProtecting ? !isTurnedOff : !isTurnedOn) continue;
         // The rule that would apply instead.
-        const other = nextRule(
+        const other = findNextRule(
           rules,
           index,
           isProtecting ? withCommand : withoutCommand,
@@ -49,16 +49,16 @@ export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem
 }
 
 /** The first rule after `index` for which `isProtective` equals `isProtecting`. The search stops at a rule that always matches. */
-function nextRule(
+function findNextRule(
   rules: readonly Rule[],
   index: number,
   known: Parameters<typeof partialMatch>[1],
   isProtecting: boolean,
-  from: Rule,
+  sourceRule: Rule,
 ): Rule | null {
   for (const rule of rules.slice(index + 1)) {
     const match = partialMatch(rule.when, known);
-    if (match === 'never' || excludes(from.when, rule.when)) continue;
+    if (match === 'never' || excludes(sourceRule.when, rule.when)) continue;
     if (isProtective(rule) === isProtecting) return rule;
     if (match === 'always') return null;
   }

@@ -9,8 +9,8 @@
  */
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 
-/** `never`: the rule does not match. `on`: it may match, and iteration continues. `end`: iteration stops at this rule. */
-export type Step = 'never' | 'on' | 'end';
+/** `never`: the rule does not match. `continue`: it may match. `stop`: iteration stops at this rule. */
+export type Step = 'never' | 'continue' | 'stop';
 
 /** Returns the rule at which iteration stopped. For the same facts, `evaluate` must return `never` either always or not at all. */
 export type RuleFilter<Rule> = (
@@ -47,11 +47,11 @@ export function createRuleFilter<Rule>(): RuleFilter<Rule> {
 
   return (rules, mail, recipient, evaluate) => {
     if (rules.length <= UNCACHED_RULES_MAX)
-      return rules.find((rule) => evaluate(rule, recipient) === 'end') ?? null;
+      return rules.find((rule) => evaluate(rule, recipient) === 'stop') ?? null;
     const filtered = getFiltered(rules, mail, recipient.isOurs);
-    for (const rule of filtered.remaining) if (evaluate(rule, recipient) === 'end') return rule;
+    for (const rule of filtered.remaining) if (evaluate(rule, recipient) === 'stop') return rule;
     let reads = 0;
-    const counting = new Proxy(recipient, {
+    const countingRecipient = new Proxy(recipient, {
       get(facts, name: keyof RecipientFacts) {
         if (name !== 'isOurs') reads += 1;
         return facts[name];
@@ -60,10 +60,10 @@ export function createRuleFilter<Rule>(): RuleFilter<Rule> {
     while (filtered.evaluated < rules.length) {
       const rule = rules[filtered.evaluated] as Rule;
       const readsBefore = reads;
-      const step = evaluate(rule, counting);
+      const step = evaluate(rule, countingRecipient);
       filtered.evaluated += 1;
       if (step !== 'never' || reads > readsBefore) filtered.remaining.push(rule);
-      if (step === 'end') return rule;
+      if (step === 'stop') return rule;
     }
     return null;
   };

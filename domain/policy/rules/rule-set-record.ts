@@ -56,15 +56,15 @@ export const RULE_SET_SCHEMA = Math.max(
 );
 
 export type RuleSetCommand = Timed<
-  | { type: 'SaveRuleBookDraft'; book: RuleSet }
-  | { type: 'DiscardRuleBookDraft' }
+  | { type: 'SaveRuleSetDraft'; book: RuleSet }
+  | { type: 'DiscardRuleSetDraft' }
   /** `seen` is the save time of the draft that the caller reviewed. */
-  | { type: 'PublishRuleBookDraft'; seen?: Instant | undefined }
+  | { type: 'PublishRuleSetDraft'; seen?: Instant | undefined }
   /** A null `from` cancels the schedule. */
-  | { type: 'ScheduleRuleBookDraft'; seen?: Instant | undefined; from: Instant | null }
-  | { type: 'PublishRuleBookWhenDue' }
+  | { type: 'ScheduleRuleSetDraft'; seen?: Instant | undefined; from: Instant | null }
+  | { type: 'PublishRuleSetWhenDue' }
   /** Republishes the previous rule set. Any draft is kept. */
-  | { type: 'UndoRuleBook' }
+  | { type: 'UndoRuleSet' }
 >;
 
 export type RuleSetEvent = Timed<
@@ -145,7 +145,7 @@ function ruleSchemaVersion({ when, passes }: Rule): number {
 }
 
 export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord, RuleSetRefusal> = {
-  zero: { published: null, draft: null },
+  initialState: { published: null, draft: null },
   schemas: {
     RuleBookDraftSaved: RULE_SET_SCHEMA,
     RuleBookDraftDiscarded: 1,
@@ -153,7 +153,7 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     RuleBookPublished: RULE_SET_SCHEMA,
   },
   // A rule set that uses no new features can be published during a rolling upgrade.
-  schemaOf: (event) => ('book' in event ? ruleSetSchemaVersion(event.book) : 1),
+  minSchemaVersion: (event) => ('book' in event ? ruleSetSchemaVersion(event.book) : 1),
 
   decide(command, record) {
     const { draft } = record;
@@ -161,27 +161,27 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     const from = draft?.from ?? null;
     if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
     switch (command.type) {
-      case 'SaveRuleBookDraft': {
+      case 'SaveRuleSetDraft': {
         if (from !== null) return refuse('draft-is-scheduled');
         const parsed = parseRuleSet(command.book);
         if ('problems' in parsed) return refuse('malformed');
-        return accept({ type: 'RuleBookDraftSaved', book: parsed.book, at: command.at });
+        return accept({ type: 'RuleBookDraftSaved', book: parsed.ruleSet, at: command.at });
       }
-      case 'DiscardRuleBookDraft':
+      case 'DiscardRuleSetDraft':
         return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
-      case 'PublishRuleBookDraft':
+      case 'PublishRuleSetDraft':
         if (record.draft === null) return refuse('no-draft');
         return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
-      case 'ScheduleRuleBookDraft':
+      case 'ScheduleRuleSetDraft':
         if (draft === null) return refuse('no-draft');
         if (command.from === from) return accept();
         if (command.from !== null && command.from <= at) return refuse('time-is-past');
         return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
-      case 'PublishRuleBookWhenDue':
+      case 'PublishRuleSetWhenDue':
         return draft && from !== null && from <= at
           ? accept({ type: 'RuleBookPublished', book: draft.book, at })
           : accept();
-      case 'UndoRuleBook': {
+      case 'UndoRuleSet': {
         if (!record.before) return refuse('nothing-before');
         if (from !== null) return refuse('draft-is-scheduled');
         const draftEvents: RuleSetEvent[] = draft

@@ -7,7 +7,7 @@
 
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';
-import { passOrderProblems, passProblems } from '../actions.ts';
+import { findPassOrderProblems, findPassProblems } from '../actions.ts';
 import { commandWarnings } from '../commands/key-commands.ts';
 import { conditionProblems, conditionWarnings } from '../conditions/condition.ts';
 import { text } from '../conditions/condition-kind.ts';
@@ -76,15 +76,14 @@ export type RuleSet = z.infer<typeof ruleSetSchema>;
 /**
  * Parses a rule set and checks what the schema cannot: names, patterns and mutually exclusive actions.
  *
- * `book` is the parsed rule set.
- * `doubts` are warnings about probable mistakes, such as a condition that can never match, or that matches no one in
+ * `warnings` are about probable mistakes, such as a condition that can never match, or that matches no one in
  * the user directory (`directoryNames`; null skips that check). They do not make the rule set invalid, because older versions
  * accepted it.
  */
 export function parseRuleSet(
   input: unknown,
   directoryNames: DirectoryNames | null = null,
-): { book: RuleSet; doubts: RuleSetProblem[] } | { problems: RuleSetProblem[] } {
+): { ruleSet: RuleSet; warnings: RuleSetProblem[] } | { problems: RuleSetProblem[] } {
   const parsed = ruleSetSchema.safeParse(input);
   if (!parsed.success) {
     return { problems: parsed.error.issues.flatMap((issue) => schemaProblems(issue, input)) };
@@ -122,7 +121,7 @@ export function parseRuleSet(
       ...(parsed.data.commandsMayUnprotect ? [] : findProtectionDowngrades(rules)),
     ]),
   );
-  return { book: parsed.data, doubts: [...commandWarnings(parsed.data.commands), ...warnings] };
+  return { ruleSet: parsed.data, warnings: [...commandWarnings(parsed.data.commands), ...warnings] };
 }
 
 /** Runs a check on some of the rules, and translates the paths that it reports back to positions in `all`. */
@@ -170,8 +169,9 @@ function ruleProblems(
   for (const { path, message, messageCode } of conditionProblems(rule.when, definitions))
     report(`when${path}`, messageCode ?? message);
   rule.passes.forEach((pass, passIndex) => {
-    for (const message of passProblems(pass)) report(`passes.${passIndex}.actions`, message);
+    for (const message of findPassProblems(pass)) report(`passes.${passIndex}.actions`, message);
   });
-  for (const [passIndex, message] of passOrderProblems(rule.passes)) report(`passes.${passIndex}`, message);
+  for (const [passIndex, message] of findPassOrderProblems(rule.passes))
+    report(`passes.${passIndex}`, message);
   return problems;
 }

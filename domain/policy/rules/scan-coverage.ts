@@ -44,8 +44,8 @@ export function scanWarnings(rules: readonly Rule[]): RuleSetProblem[] {
       const bounces = [policy.infected, policy.unscannable].includes('back-to-sender');
       return bounces && mayMatch(rule, 'incoming') ? [problemAt(path, reason('scan.backscatter'))] : [];
     }
-    const other =
+    const scanningRule =
       isEnforced(rule) && deliversMessage(rule) && scanned.find(({ direction }) => mayMatch(rule, direction));
-    return other ? [problemAt(path, reason('scan.missing', { rule: other.name }))] : [];
+    return scanningRule ? [problemAt(path, reason('scan.missing', { rule: scanningRule.name }))] : [];
   });
 }

@@ -61,7 +61,7 @@ export function chooseEncryption(
   const isInbound = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
   const decrypts = actions.some((candidate) => candidate.do === 'decrypt');
   const isAlreadyEncrypted =
-    isInbound || mail.zone === 'inside' ? arrivesEncrypted(mail, recipient, decrypts) : mail.isEncrypted;
+    isInbound || mail.zone === 'inside' ? isEncryptedOnDelivery(mail, recipient, decrypts) : mail.isEncrypted;
   if (isAlreadyEncrypted) {
     reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
@@ -81,7 +81,7 @@ const hasClientKey = ({ methods }: EncryptAction, { client }: RecipientFacts): b
  * Whether the message is still encrypted on delivery. `closed` says whether it is encrypted before (`asItCame`) and after
  * (`opened`) decryption. What the gateway could not decrypt is encrypted to the recipient's own key, or is unreadable anyway.
  */
-function arrivesEncrypted(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
+function isEncryptedOnDelivery(mail: MailFacts, { closed }: RecipientFacts, decrypts: boolean): boolean {
   // From inside, only a message that its recipient resent is decrypted.
   if (mail.zone === 'inside') return mail.isEncrypted && !(decrypts && closed?.asItCame && !closed.opened);
   // A dry run decrypts nothing, so assume that the rule's decryption succeeds.

@@ -18,7 +18,7 @@ export interface Forwarding {
   readonly recipient: RecipientFacts;
 }
 
-const UNKNOWN = reason('cause.unknownAddress');
+const UNKNOWN_ADDRESS = reason('cause.unknownAddress');
 const NO_PASSWORD = reason('cause.forwardedNoPassword');
 const NO_TLS = { level: null, cause: reason('cause.tls.redirected') };
 
@@ -34,7 +34,7 @@ export function planForwardings(
   pass: Pass,
   mail: MailFacts,
   { organisation, isPartlyEncrypted }: Pick<RecipientFacts, 'organisation' | 'isPartlyEncrypted'>,
-  others: ReadonlyMap<string, RecipientFacts>,
+  factsByAddress: ReadonlyMap<string, RecipientFacts>,
 ): Forwarding[] {
   const action = pass.actions.find((candidate) => candidate.do === 'forward');
   // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
@@ -42,17 +42,17 @@ export function planForwardings(
     mail.zone === 'outside' ||
     pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
   return canonicalAddresses(action?.to ?? []).map((address) => {
-    const known = others.get(address);
+    const targetFacts = factsByAddress.get(address);
     const recipient: RecipientFacts = {
       address,
       enrolled: false,
-      ...known,
-      isOurs: known?.isOurs === true && known.organisation === organisation,
-      possible: { smime: false, openpgp: false, ...known?.possible, pdf: false, webmail: false },
+      ...targetFacts,
+      isOurs: targetFacts?.isOurs === true && targetFacts.organisation === organisation,
+      possible: { smime: false, openpgp: false, ...targetFacts?.possible, pdf: false, webmail: false },
       impossibleBecause: {
-        smime: UNKNOWN,
-        openpgp: UNKNOWN,
-        ...known?.impossibleBecause,
+        smime: UNKNOWN_ADDRESS,
+        openpgp: UNKNOWN_ADDRESS,
+        ...targetFacts?.impossibleBecause,
         pdf: NO_PASSWORD,
         webmail: NO_PASSWORD,
       },

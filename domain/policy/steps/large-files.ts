@@ -9,22 +9,22 @@ import { chooseSignIn, smsCause } from './sign-in.ts';
 /** Decimal, as mail clients display sizes. */
 const MEGABYTE = 1_000_000;
 
-export type FilesChoice =
-  | { readonly areSeparate: boolean; readonly signIn?: readonly SignInMethod[] }
+export type AttachmentChoice =
+  | { readonly areLinked: boolean; readonly signIn?: readonly SignInMethod[] }
   /** The rule's fallback if linking is not possible. */
   | { readonly impossible: 'back-to-sender' | 'hold'; readonly obstacle?: SmsObstacle };
 
-const KEEP_ATTACHED: FilesChoice = { areSeparate: false };
+const KEEP_ATTACHED: AttachmentChoice = { areLinked: false };
 
 /** `deliverTo` is the address that receives the copy. */
-export function chooseFiles(
+export function chooseAttachmentHandling(
   action: Extract<Action, { do: 'linkFiles' }> | undefined,
   encryption: Method | null,
   mail: MailFacts,
   recipient: RecipientFacts,
   deliverTo: string,
   reasons: Reason[],
-): FilesChoice {
+): AttachmentChoice {
   if (!action || encryption === 'webmail') return KEEP_ATTACHED;
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
   const isLarge = (isSealed ? sizeBytes : filesBytes) > action.above * MEGABYTE;
@@ -39,7 +39,7 @@ export function chooseFiles(
     const choice = chooseSignIn(action.signIn, recipient, steps);
     if (!('obstacle' in choice)) {
       reasons.push(...steps);
-      return { areSeparate: true, ...choice };
+      return { areLinked: true, ...choice };
     }
     reasons.push(reason('step.filesNotLinked', { cause: smsCause(choice.obstacle) }));
     if (choice.obstacle === 'directory-pending') return { impossible: 'hold', ...choice };

@@ -1,5 +1,5 @@
 /**
- * A reply to a message that was written on one of our pages is never sent unencrypted, whatever the rules say, since it
+ * A reply to a message written in one of our web portals is never sent unencrypted, whatever the rules say, since it
  * usually quotes that message. Pure.
  */
 import type { Action, Pass } from '../actions.ts';
@@ -38,8 +38,8 @@ export function protectReply(
     } else encrypt.methods.push(...passwordMethods(recipient));
   }
   reasons.push(reason(isVisitorReply ? 'step.visitorReply' : 'step.portalReply'));
-  const others = pass.actions.filter((action) => action !== existing && action.do !== 'nothing');
-  return { ...pass, actions: [...others, encrypt] };
+  const otherActions = pass.actions.filter((action) => action !== existing && action.do !== 'nothing');
+  return { ...pass, actions: [...otherActions, encrypt] };
 }
 
 /** Prefers the method that the recipient already uses. */

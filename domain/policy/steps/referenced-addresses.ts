@@ -1,7 +1,7 @@
 /** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
-import { candidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
+import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from '../rules/compile.ts';
 import { isEnabled } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
@@ -25,7 +25,7 @@ export function referencedAddresses(
 ): string[] {
   const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
     ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
-    : candidateRules(ruleSet, mail, recipient, overriddenRules).rules;
+    : findCandidateRules(ruleSet, mail, recipient, overriddenRules).rules;
   const actions = rules.flatMap((compiled) => compiled?.rule.passes.flatMap((pass) => pass.actions) ?? []);
   return canonicalAddresses(
     actions.flatMap((action) =>

@@ -1,4 +1,4 @@
-/** The `route` action, which sends a copy by a named row of `send.routes`. Pure. */
+/** The `route` action, which sends a copy through a named entry of the `send.routes` setting. Pure. */
 
 import type { RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';

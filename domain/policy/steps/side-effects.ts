@@ -10,7 +10,7 @@ export interface SideEffects {
   /** The sender is notified of the outcome. */
   readonly acknowledge: boolean;
   readonly alertTo: readonly string[];
-  /** For internal users only. */
+  /** The keys to generate, for internal users only. */
   readonly makeKeys: readonly { readonly address: string; readonly kinds: readonly SignMethod[] }[];
   /** The subject is hidden by the encryption, so notifications must not include it. */
   readonly hidesSubject: boolean;
@@ -44,6 +44,7 @@ export function collectSideEffects(
   if (acknowledge) reasons.push(reason('step.acknowledged'));
   if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
   const scan = findScanPolicy(passes);
-  if (!scan && !acknowledge && !hidesSubject && alertTo.length + makeKeys.length === 0) return null;
+  const hasEffects = acknowledge || hidesSubject || alertTo.length > 0 || makeKeys.length > 0;
+  if (!scan && !hasEffects) return null;
   return { acknowledge, alertTo, makeKeys, hidesSubject, ...(scan && { scan }) };
 }

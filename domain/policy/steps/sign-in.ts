@@ -36,12 +36,14 @@ interface PlannedCopy {
   readonly protection: { readonly signIn?: readonly SignInMethod[] };
 }
 
-/** The methods that open what a copy puts into the recipient's mailbox: its linked files, or else the message. */
-export const mailboxSignIn = (copy: PlannedCopy): readonly SignInMethod[] =>
+/** The sign-in methods for a copy's webmail content: its linked files if it has any, otherwise the message. */
+export const getMailboxSignInMethods = (copy: PlannedCopy): readonly SignInMethod[] =>
   (copy.linksFiles ? copy.filesSignIn : copy.protection.signIn) ?? DEFAULT_SIGN_IN;
 
 /** The linked files of a PDF open with its password, unless their rule allows only codes. */
-export const filesOpenLikePdf = (
+export const filesUsePdfPassword = (
   copy: PlannedCopy & { readonly protection: { readonly encrypt: string | null } },
 ): boolean =>
-  copy.linksFiles === true && copy.protection.encrypt === 'pdf' && mailboxSignIn(copy).includes('password');
+  copy.linksFiles === true &&
+  copy.protection.encrypt === 'pdf' &&
+  getMailboxSignInMethods(copy).includes('password');

@@ -6,7 +6,7 @@ import type { RecipientFacts, VerifiedTlsLevel } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 
-/** The level to bind a recipient's copy to, or why TLS is not possible for it. */
+/** The TLS level that delivery of a recipient's copy must meet, or the reason why TLS is not possible. */
 export function chooseTls(
   { deliverTo, actions }: Pass,
   recipient: RecipientFacts,

@@ -4,9 +4,9 @@
  * or the name of a department, are left out, since every message would have them.
  */
 
-const terms = (...languages: string[]): string[] => languages.flatMap((text) => text.split(/,\s+/));
+const splitTerms = (...languages: string[]): string[] => languages.flatMap((text) => text.split(/,\s+/));
 
-export const HEALTH_DOCUMENTS = terms(
+export const HEALTH_DOCUMENTS = splitTerms(
   `discharge letter*, discharge summar*, referral letter*, clinic letter*, medical report*, medical record number,
   pathology report*, radiology report*, operative report*, lab result*, laboratory result*, medication list*, sick note*,
   fit note*`,
@@ -19,7 +19,7 @@ export const HEALTH_DOCUMENTS = terms(
   rapport médical, résultats d'analyses`,
 );
 
-export const HEALTH_TERMS = terms(
+export const HEALTH_TERMS = splitTerms(
   `diagnosis, diagnosed, prognosis, symptom*, medical history, medication*, dosage*, prescribed, biops*, tumour, tumours, tumor, tumors, carcinom*,
   metasta*, chemotherap*, diabetes mellitus, diabetic,
   hypertension, HIV, hepatitis, dementia, depression, schizophren*, pregnan*, allergic, allergies,
@@ -33,7 +33,7 @@ export const HEALTH_TERMS = terms(
   prise de sang, date de naissance, IRM`,
 );
 
-export const FINANCE_DOCUMENTS = terms(
+export const FINANCE_DOCUMENTS = splitTerms(
   `payslip*, pay slip*, pay stub*, bank statement*, credit card statement*, tax return, tax returns, tax assessment*,
   credit report*, loan agreement*, mortgage application*`,
   `gehaltsabrechnung*, lohnabrechnung*, entgeltabrechnung*, lohnsteuerbescheinigung*, lohnausweis*, kontoauszug*,
@@ -44,7 +44,7 @@ export const FINANCE_DOCUMENTS = terms(
   déclaration de revenus, contrat de prêt`,
 );
 
-export const FINANCE_TERMS = terms(
+export const FINANCE_TERMS = splitTerms(
   `salary, salaries, gross pay, net pay, account balance, credit limit, credit score, overdraft, arrears, mortgage,
   taxable income, pension contribution*, cardholder, CVV, CVC, garnishment`,
   `*gehalt, bruttolohn, nettolohn, kontostand, kreditrahmen, *darlehen, zahlungsrückstand, lohnsteuer, steuerklasse,
@@ -55,7 +55,7 @@ export const FINANCE_TERMS = terms(
   titulaire de la carte, saisie sur salaire`,
 );
 
-export const LEGAL_DOCUMENTS = terms(
+export const LEGAL_DOCUMENTS = splitTerms(
   `statement of claim, particulars of claim, statement of defence, witness statement*, affidavit*, subpoena*,
   settlement agreement*, without prejudice save as to costs, indictment*, last will and testament, legal opinion*`,
   `klageschrift*, klageerwiderung*, anklageschrift*, berufungsbegründung*, strafbefehl*, ermittlungsakte*,
@@ -66,7 +66,7 @@ export const LEGAL_DOCUMENTS = terms(
   avis de droit, convention de divorce`,
 );
 
-export const LEGAL_TERMS = terms(
+export const LEGAL_TERMS = splitTerms(
   `plaintiff*, claimant*, defendant*, litigation, lawsuit*, court order*, case number, injunction*, testimony, verdict*,
   prosecut*, custody, divorce, power of attorney, criminal record*`,
   `kläger*, beklagte*, angeklagte*, beschuldigte*, rechtsstreit*, schriftsatz*, aktenzeichen, mündliche verhandlung,

@@ -96,7 +96,7 @@ export function withContentTemplate(
   const scan = outgoing
     .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
     .findLast((action) => action.do === 'scan');
-  // The subject may be where the data is.
+  // Hide the headers, since the subject itself may contain the sensitive data.
   const actions = (options.actions ?? defaultActions(outgoing)).map(
     (action): Action => (action.do === 'encrypt' ? { ...action, headers: 'hidden' } : action),
   );
@@ -112,9 +112,13 @@ export function withContentTemplate(
     other.passes.length === 1 &&
     protectionLosses(other, rule).length > 0 &&
     protectionLosses(rule, other).length === 0;
-  const next =
+  const insertBefore =
     outgoing.find((other) => !isProtective(other) || isWeaker(other)) ?? outgoing.find(matchesAllOutgoing);
-  return { ...rest, lists, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
+  return {
+    ...rest,
+    lists,
+    rules: rules.toSpliced(insertBefore ? rules.indexOf(insertBefore) : rules.length, 0, rule),
+  };
 }
 
 /** Verified TLS cannot hide the subject from the recipient's provider, so a rule that allows it is not copied. */
@@ -144,9 +148,9 @@ export const matchesAllOutgoing = ({ when }: Rule): boolean =>
 
 /** The rules that can decide an outgoing message. */
 export function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
-  const possible = rules.filter(
+  const candidates = rules.filter(
     (rule) => isEnforced(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
   );
-  const catchAllIndex = possible.findIndex(matchesAllOutgoing);
-  return catchAllIndex === -1 ? possible : possible.slice(0, catchAllIndex + 1);
+  const catchAllIndex = candidates.findIndex(matchesAllOutgoing);
+  return catchAllIndex === -1 ? candidates : candidates.slice(0, catchAllIndex + 1);
 }

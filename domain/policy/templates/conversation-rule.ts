@@ -30,8 +30,11 @@ export function withConversationRule(ruleSet: RuleSet, name = 'Protected convers
     when: { all: [{ direction: 'outgoing' }, { protectedConversation: true }] },
     passes: structuredClone(keywordPasses(outgoing) ?? defaultPasses(outgoing)),
   };
-  const next = outgoing.find((other) => !isProtective(other) || matchesAllOutgoing(other));
-  return { ...ruleSet, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
+  const insertBefore = outgoing.find((other) => !isProtective(other) || matchesAllOutgoing(other));
+  return {
+    ...ruleSet,
+    rules: rules.toSpliced(insertBefore ? rules.indexOf(insertBefore) : rules.length, 0, rule),
+  };
 }
 
 /** The rule for `{secure}` has the methods that the site has chosen. */
@@ -52,10 +55,10 @@ function withoutPlainText(rule: Rule): Rule {
 
 /** Keeps the virus scan, signature and archive copies of the general rule for outgoing mail. */
 function defaultPasses(outgoing: readonly Rule[]): Pass[] {
-  const general = outgoing.at(-1)?.passes ?? [];
-  const ownActions = general.find(({ deliverTo }) => deliverTo === undefined)?.actions ?? [];
+  const generalPasses = outgoing.at(-1)?.passes ?? [];
+  const ownActions = generalPasses.find(({ deliverTo }) => deliverTo === undefined)?.actions ?? [];
   return [
-    ...general.filter(({ deliverTo }) => deliverTo !== undefined),
+    ...generalPasses.filter(({ deliverTo }) => deliverTo !== undefined),
     {
       actions: [
         ...ownActions.filter((action) => action.do === 'scan' || action.do === 'sign'),

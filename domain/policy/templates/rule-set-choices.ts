@@ -66,7 +66,7 @@ const LISTED_SENDERS: SenderNames = { list: 'always-encrypted', rule: 'Listed se
 
 const OUTGOING = { direction: 'outgoing' } as const;
 const SIGN: Action = { do: 'sign', form: 'clear', onlyIfTrusted: true };
-const IF_POSSIBLE: Action = {
+const ENCRYPT_IF_POSSIBLE: Action = {
   do: 'encrypt',
   methods: ['smime', 'openpgp'],
   otherwise: 'clear',
@@ -76,7 +76,7 @@ const IF_POSSIBLE: Action = {
 const METHODS: Readonly<
   Record<RuleChoices['withoutKey'], Pick<Encrypt, 'methods' | 'signIn' | 'otherwise'>>
 > = {
-  // Any recipient can get this. If it is impossible, the cause is one for an administrator, such as a message without an
+  // This works for any recipient, so a failure needs an administrator. An example is a message without an
   // internal author, whose bounce would go outside.
   'webmail-email': { methods: ['smime', 'openpgp', 'webmail'], signIn: ['email'], otherwise: 'hold' },
   'webmail-sms': { methods: ['smime', 'openpgp', 'webmail'], signIn: ['sms'], otherwise: 'back-to-sender' },
@@ -133,15 +133,15 @@ function keywordCommands({ withoutKey }: RuleChoices): RuleSet['commands'] {
 function otherMailRules({ otherMail }: RuleChoices): Rule[] {
   if (otherMail === 'unchanged') return [outgoingRule('Other outgoing mail', null, [{ do: 'nothing' }])];
   return [
-    outgoingRule('Outgoing, encrypted where possible', { senderIsOurs: true }, [SIGN, IF_POSSIBLE]),
+    outgoingRule('Outgoing, encrypted where possible', { senderIsOurs: true }, [SIGN, ENCRYPT_IF_POSSIBLE]),
     // For example, mail that a mailbox forwards. The gateway cannot sign it, and it must not bounce for that reason.
-    outgoingRule('Outgoing from other senders', null, [IF_POSSIBLE]),
+    outgoingRule('Outgoing from other senders', null, [ENCRYPT_IF_POSSIBLE]),
   ];
 }
 
 /**
- * The recipient decides, because anyone can write the header field of a journal report. `deliverTo` makes the message an
- * archive copy, which is not encrypted for belonging to a protected conversation.
+ * Matches by recipient, because anyone can forge the header field of a journal report. `deliverTo` makes the message an
+ * archive copy, which is exempt from the encryption of protected conversations.
  */
 function journalRules({ journalArchives, journalWithoutTls }: RuleChoices): Rule[] {
   const action: Action = journalWithoutTls

@@ -3,7 +3,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import {
   type AddressReplacer,
   baseMailbox,
-  isSpeltOut,
+  looksLikePersonalName,
   mentionKey,
   namePattern,
   replaceAddresses,
@@ -51,7 +51,7 @@ export class DataSubject {
     this.#replacer = (address, original) => {
       if (addresses.has(address)) return addresses.get(address)!;
       const isVariant = !address.includes('/') && addresses.has(baseMailbox(address));
-      // Unless this is an address in use, its last part is offered next.
+      // Returning null makes the caller retry with the part after the next separator.
       const endsWithOwnAddress = addresses.has(baseMailbox(address.replace(/^.*[/=?&|#]/s, '')));
       if ((isVariant || endsWithOwnAddress) && isInUse(address)) return original;
       return isVariant ? pseudonymFor(pseudonym, address) : null;
@@ -82,7 +82,7 @@ export class DataSubject {
     const result = this.redactAddresses(text);
     if (!this.#uniqueNames) return result;
     return result.replace(this.#uniqueNames, (match, at: number) =>
-      isSpeltOut(match, result.slice(at + match.length)) ? ERASED_NAME : match,
+      looksLikePersonalName(match, result.slice(at + match.length)) ? ERASED_NAME : match,
     );
   }
 
@@ -98,7 +98,7 @@ export class DataSubject {
   }
 
   /** The new name of a list entry, or null if it is someone else's. */
-  entryName(name: string): string | null {
+  redactEntryName(name: string): string | null {
     if (this.#accounts.has(entryKey(name))) return pseudonymFor(this.#pseudonym, entryKey(name));
     const replaced = this.redactAddresses(name);
     return replaced === name ? null : replaced;

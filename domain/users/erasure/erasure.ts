@@ -62,7 +62,7 @@ export type RemainingKind =
   | 'decisions'
   | 'mailbox-lock';
 
-export interface Remaining {
+export interface RemainingData {
   readonly kind: RemainingKind;
   /** The number of items; 0 if not counted. */
   readonly count: number;
@@ -75,7 +75,7 @@ interface Findings {
   /** The items to erase. */
   readonly goes: Erasable;
   /** The items that cannot or must not be erased. */
-  readonly remains: readonly Remaining[];
+  readonly remains: readonly RemainingData[];
 }
 
 export type ErasureCommand = Timed<
@@ -107,19 +107,20 @@ export interface ErasureInProgress extends Findings {
 
 /** The state is null unless an erasure is in progress. */
 export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProgress | null> = {
-  zero: null,
+  initialState: null,
   schemas: { ErasureBegun: 1, PseudonymChosen: 1, AddressErased: 2 },
-  schemaOf: (event) => (event.type === 'AddressErased' && event.of ? 2 : 1),
+  minSchemaVersion: (event) => (event.type === 'AddressErased' && event.of ? 2 : 1),
 
   decide(command, state) {
     const { at } = command;
     if (command.type === 'EndErasure') {
       if (!state?.pseudonym) return accept();
       const { pseudonym: address, salt, digests } = state.pseudonym;
-      const of = { salt, digest: digests[0]! };
-      return accept({ type: 'AddressErased', address, statement: command.statement, of, at });
+      const proof = { salt, digest: digests[0]! };
+      return accept({ type: 'AddressErased', address, statement: command.statement, of: proof, at });
     }
-    const { address, goes: toErase, remains, pseudonym } = command;
+    const { address, remains, pseudonym } = command;
+    const toErase = command.goes;
     const begun = { type: 'ErasureBegun', address, goes: toErase, remains, at } as const;
     if (!state?.pseudonym) return accept<ErasureEvent>(begun, { type: 'PseudonymChosen', ...pseudonym, at });
     return countErasable(toErase).length === 0 ? accept() : accept(begun);
@@ -140,7 +141,7 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
 };
 
 /** One item for each kind, with the first count and all names. */
-export function mergeRemaining(...lists: (readonly Remaining[])[]): Remaining[] {
+export function mergeRemaining(...lists: (readonly RemainingData[])[]): RemainingData[] {
   return [...Map.groupBy(lists.flat(), ({ kind }) => kind).values()].map((items) => ({
     ...items[0]!,
     names: [...new Set(items.flatMap(({ names }) => names))],

@@ -37,38 +37,38 @@ export type AddressReplacer = (address: string, original: string) => string | nu
 /** Only whole addresses match: `ann@example.org` is neither in `joann@example.org` nor in `ann@example.org.uk`. */
 export function replaceAddresses(text: string, replacer: AddressReplacer): string {
   let result = '';
-  let copied = 0;
+  let copiedUntil = 0;
   let earliest = 0;
-  for (const { 0: atSign, index: at } of text.matchAll(/@|%40/g)) {
-    DOMAIN.lastIndex = at + atSign.length;
+  for (const { 0: atSign, index: atIndex } of text.matchAll(/@|%40/g)) {
+    DOMAIN.lastIndex = atIndex + atSign.length;
     const domain = (DOMAIN.exec(text)?.[0] ?? '').replace(/[.-]+$/, '').replace(FILE_EXTENSION, '');
-    const end = at + atSign.length + domain.length;
-    const searchStart = Math.max(earliest, at - PREFIX_CHARS_MAX);
-    const starts = domain === '' ? [] : findLocalPartStarts(text, searchStart, at);
+    const end = atIndex + atSign.length + domain.length;
+    const searchStart = Math.max(earliest, atIndex - PREFIX_CHARS_MAX);
+    const starts = domain === '' ? [] : findLocalPartStarts(text, searchStart, atIndex);
     for (const start of starts) {
-      const local = text.slice(start, at);
+      const local = text.slice(start, atIndex);
       const address = mentionKey(`${atSign === '@' ? local : local.replace(/%2b/gi, '+')}@${domain}`);
       const replacement = replacer(address, text.slice(start, end));
       if (replacement === null) continue;
-      result += text.slice(copied, start) + replacement;
-      copied = end;
+      result += text.slice(copiedUntil, start) + replacement;
+      copiedUntil = end;
       break;
     }
     earliest = end;
   }
-  return copied === 0 ? text : result + text.slice(copied);
+  return copiedUntil === 0 ? text : result + text.slice(copiedUntil);
 }
 
-/** Where the local part that ends at `at` may begin, longest first. */
-function findLocalPartStarts(text: string, earliest: number, at: number): number[] {
-  if (text[at - 1] === '"') {
-    const quote = text.lastIndexOf('"', at - 2);
+/** Where the local part that ends at `atIndex` may begin, longest first. */
+function findLocalPartStarts(text: string, earliest: number, atIndex: number): number[] {
+  if (text[atIndex - 1] === '"') {
+    const quote = text.lastIndexOf('"', atIndex - 2);
     return quote >= earliest ? [quote] : [];
   }
-  let start = at;
+  let start = atIndex;
   while (start > earliest && LOCAL_CHARACTER.test(text[start - 1]!)) start -= 1;
   const starts: number[] = [];
-  for (let canStart = true; start < at; start++) {
+  for (let canStart = true; start < atIndex; start++) {
     if (canStart) starts.push(start);
     const isEscape: boolean = text[start - 1] === '\\' && 'nrt'.includes(text[start]!); // In nested JSON.
     // Quotes and wildcards may surround an address.
@@ -145,7 +145,7 @@ export function nameVariants(name: string): string[] {
  * Whether a match of `namePattern` is written as a person's name or names a file. `ann.berg` and `user-operator` may be a
  * host, an ID or a keyword.
  */
-export const isSpeltOut = (match: string, following: string): boolean =>
+export const looksLikePersonalName = (match: string, following: string): boolean =>
   (/\s/.test(match) && !/\.\S|\n/.test(match)) || FILE_EXTENSION.test(/^\.\w+/.exec(following)?.[0] ?? '');
 
 /** Copies a JSON value with each string changed. `field` is the name of the nearest enclosing field. */

@@ -58,7 +58,7 @@ export class PseudonymIndex<Item extends Pseudonym> {
   }
 
   /** Also finds the erasures of the address behind a subaddress or a forwarder's return path. */
-  findCovering(address: string): Item[] {
+  findByAddressOrBase(address: string): Item[] {
     if (this.#salts.size === 0) return [];
     const mailbox = baseMailbox(address);
     return mailbox === address

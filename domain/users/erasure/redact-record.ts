@@ -29,7 +29,7 @@ const STRUCTURED_FIELDS = new Set([
 /** How a request to set mobile numbers shows each one: `ann@example.org …1234`. */
 const PHONE_NUMBER_SUFFIX = /(?<!\S)(\S+) …\d{1,4}/g;
 
-const RECORD_CATEGORIES = new Set([
+const PERSONAL_DATA_CATEGORIES = new Set([
   ...FREE_TEXT_CATEGORIES,
   'person',
   'deputy',
@@ -62,7 +62,8 @@ const RECORD_CATEGORIES = new Set([
 
 export const streamCategory = (stream: string): string => stream.split('/', 1)[0]!;
 
-export const isRecord = (stream: string): boolean => RECORD_CATEGORIES.has(streamCategory(stream));
+export const isPersonalDataStream = (stream: string): boolean =>
+  PERSONAL_DATA_CATEGORIES.has(streamCategory(stream));
 
 export const BLANK_CERTIFICATE = { der: '', addresses: [], subject: '', usages: [], keyId: null };
 
@@ -91,7 +92,8 @@ export function redactRecord(
 ): Payload {
   const category = streamCategory(stream);
   const { isOwn, isAboutSubject } = relation;
-  const blanks = Object.entries((isOwn && OWN_FIELDS[category]) || {}).filter(([name]) => name in payload);
+  const ownFields = isOwn ? (OWN_FIELDS[category] ?? {}) : {};
+  const blanks = Object.entries(ownFields).filter(([name]) => name in payload);
   const isSelfSigned = isOwn && 'issuer' in payload && payload.issuer === payload.subject;
   const blanked = { ...payload, ...Object.fromEntries(blanks), ...(isSelfSigned && { issuer: '' }) };
   const redactField = (text: string, field: string): string => {
@@ -109,7 +111,7 @@ export function redactRecord(
     return subject.redactMentions(withoutDigits, true);
   };
   const result = mapStrings(blanked, redactField);
-  // The digest could confirm a guess, and would let a request be used that no longer shows what it does.
+  // Drop the digest: it could confirm a guess at the erased text, and would keep the redacted request usable.
   const isChangedRequest =
     category === 'approval' && 'digest' in payload && JSON.stringify(result) !== JSON.stringify(payload);
   return isChangedRequest ? { ...result, digest: '' } : result;

@@ -11,24 +11,24 @@ export type RecordScrubber = (json: string, atMs?: number) => string | null;
 
 /** The longest that fits is used. */
 const PLACEHOLDERS = [ERASED_ADDRESS, 'x@invalid', 'x@x'];
-const CACHED_MAX = 100_000;
+const CACHE_SIZE_MAX = 100_000;
 
 export const isErasedPlaceholder = (address: string): boolean => PLACEHOLDERS.includes(address);
 
 export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordScrubber {
   const index = new PseudonymIndex(erased);
-  const lastMs = Math.max(...erased.map(({ untilMs }) => untilMs));
+  const lastErasureMs = Math.max(...erased.map(({ untilMs }) => untilMs));
   const cache = new Map<string, number>();
   function erasedUntil(address: string): number {
-    if (cache.size >= CACHED_MAX) cache.clear();
+    if (cache.size >= CACHE_SIZE_MAX) cache.clear();
     const untilMs =
-      cache.get(address) ?? Math.max(-1, ...index.findCovering(address).map((item) => item.untilMs));
+      cache.get(address) ?? Math.max(-1, ...index.findByAddressOrBase(address).map((item) => item.untilMs));
     cache.set(address, untilMs);
     return untilMs;
   }
 
   return (json, atMs = Number(/"atMs":(\d+)/.exec(json)?.[1] ?? 0)) => {
-    if (atMs > lastMs) return null;
+    if (atMs > lastErasureMs) return null;
     const scrub = (text: string): string =>
       replaceAddresses(text, (address, original) =>
         atMs <= erasedUntil(address)

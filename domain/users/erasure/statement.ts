@@ -1,5 +1,5 @@
 /** Describes what an erasure removes, leaves behind and causes, for the CLI and the signed statement. */
-import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
+import type { ErasedKind, RemainingData, RemainingKind } from './erasure.ts';
 
 const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
   seat: "the seat and the user's name",
@@ -88,20 +88,20 @@ export const formatErasedLine = ({
   readonly count: number;
 }): string => `${ERASED_TEXTS[kind]}: ${count}`;
 
-export const formatRemainingLine = ({ kind, count, names }: Remaining): string =>
+export const formatRemainingLine = ({ kind, count, names }: RemainingData): string =>
   REMAINING_TEXTS[kind](count, names.join(', '));
 
 export function buildErasureStatement(
   erased: readonly { readonly kind: ErasedKind; readonly count: number }[],
-  remaining: readonly Remaining[],
+  remaining: readonly RemainingData[],
 ): string[] {
   const formatSection = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
-  const keys = erased.filter(({ kind }) => kind === 'data-key');
-  const others = erased.filter(({ kind }) => kind !== 'data-key');
+  const dataKeys = erased.filter(({ kind }) => kind === 'data-key');
+  const otherItems = erased.filter(({ kind }) => kind !== 'data-key');
   return [
-    ...formatSection('Deleted from the disk of this gateway:', keys.map(formatErasedLine)),
-    ...formatSection('Removed or deactivated:', others.map(formatErasedLine)),
+    ...formatSection('Deleted from the disk of this gateway:', dataKeys.map(formatErasedLine)),
+    ...formatSection('Removed or deactivated:', otherItems.map(formatErasedLine)),
     'The address and name were removed from the event log, except as stated below. The address was also removed from the message traces, decision records and alert history of this gateway.',
     ...formatSection('What remains:', remaining.map(formatRemainingLine)),
   ];

@@ -34,7 +34,7 @@ function extractSecretFile(context: PlanContext, path: Path, input: unknown, fie
   if (!isMapping(input)) return { value: input, file: undefined };
   const { [`${field}File`]: file, ...rest } = input;
   if (field in rest)
-    context.problem([...path, field], `put it in a separate file, and name that file as ${field}File`);
+    context.reportProblem([...path, field], `put it in a separate file, and name that file as ${field}File`);
   return { value: { ...rest, [field]: '' }, file };
 }
 
@@ -92,7 +92,7 @@ function planDirectory(
 
 export const directoriesSection: Section = {
   name: SECTION,
-  current: async (api) =>
+  fetchCurrent: async (api) =>
     Object.fromEntries(
       (await fetchDirectories(api)).map((settings) => [settings.name, toExportFormat(settings)]),
     ),

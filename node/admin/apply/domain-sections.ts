@@ -23,7 +23,7 @@ async function fetchOrganisationNames(api: Api): Promise<string[]> {
 
 export const organisationsSection: Section = {
   name: 'organisations',
-  current: fetchOrganisationNames,
+  fetchCurrent: fetchOrganisationNames,
   async plan(input, context) {
     const { api, planned } = context;
     const names = validate(context, ['organisations'], z.array(z.string()), input);
@@ -33,10 +33,10 @@ export const organisationsSection: Section = {
       if (planned.organisations.has(name)) continue;
       const decision = organisationDecider.decide(
         { type: 'AddOrganisation', name, at: 0 },
-        organisationDecider.zero,
+        organisationDecider.initialState,
       );
       if (decision.kind === 'refused')
-        context.problem(
+        context.reportProblem(
           ['organisations', index],
           `'${name}' is not a valid name: use up to 40 lower-case letters, digits and hyphens, and not 'all'`,
         );
@@ -60,7 +60,7 @@ export const organisationsSection: Section = {
 
 export function checkOrganisationExists(context: PlanContext, name: string, path: Path): string | null {
   if (context.planned.organisations.has(name)) return name;
-  context.problem(path, `there is no organisation ${name}: add it under organisations`);
+  context.reportProblem(path, `there is no organisation ${name}: add it under organisations`);
   return null;
 }
 
@@ -105,7 +105,7 @@ async function setDomain(
 
 export const domainsSection: Section = {
   name: 'domains',
-  current: async (api) => Object.fromEntries(await fetchDomains(api)),
+  fetchCurrent: async (api) => Object.fromEntries(await fetchDomains(api)),
   async plan(input, context) {
     const { api, planned } = context;
     const existing = await fetchDomains(api);
@@ -113,7 +113,7 @@ export const domainsSection: Section = {
       const domain = canonicalDomain(rawName);
       if (domain !== null && inputSchema('people.addDomain', 'domain').safeParse(domain).success)
         return domain;
-      context.problem(path, `'${rawName}' is not a domain name`);
+      context.reportProblem(path, `'${rawName}' is not a domain name`);
       return null;
     };
     const entries = parseEntries(context, 'domains', input, parseName, domainSchema);

@@ -25,12 +25,12 @@ export async function fetchRoles(api: Api): Promise<Map<string, string[]>> {
 
 export const rolesSection: Section = {
   name: 'roles',
-  current: async (api) => Object.fromEntries(await fetchRoles(api)),
+  fetchCurrent: async (api) => Object.fromEntries(await fetchRoles(api)),
   async plan(input, context) {
     const { api, planned } = context;
     const existing = await fetchRoles(api);
     const parseName = (rawName: string, path: Path): string | null => {
-      if (isRole(rawName)) context.problem(path, 'this is a built-in role, which cannot be changed');
+      if (isRole(rawName)) context.reportProblem(path, 'this is a built-in role, which cannot be changed');
       return validate(context, path, inputSchema('roles.set', 'name'), rawName) ?? null;
     };
     const entries = parseEntries(context, 'roles', input, parseName, inputSchema('roles.set', 'permissions'));
@@ -112,12 +112,12 @@ function checkOperator(context: PlanContext, path: Path, after: Operator): void 
     checkOrganisationExists(context, after.organisation, [...path, 'organisation']);
   const knownRoles = [...ROLES, ...context.planned.roles];
   for (const role of after.roles.filter((name) => !knownRoles.includes(name)))
-    context.problem([...path, 'roles'], `'${role}' is not one of ${knownRoles.join(', ')}`);
+    context.reportProblem([...path, 'roles'], `'${role}' is not one of ${knownRoles.join(', ')}`);
 }
 
 export const operatorsSection: Section = {
   name: 'operators',
-  current: async (api) => Object.fromEntries(await fetchOperators(api)),
+  fetchCurrent: async (api) => Object.fromEntries(await fetchOperators(api)),
   async plan(input, context) {
     const { api, planned } = context;
     const existing = await fetchOperators(api);
@@ -154,7 +154,7 @@ export const operatorsSection: Section = {
       steps.push({ sign: '-', path: ['operators', id], lines, run });
     }
     if (![...plannedOperators.values()].some(isAdministrator))
-      context.problem(['operators'], 'no administrator of the whole gateway would be left: name one');
+      context.reportProblem(['operators'], 'no administrator of the whole gateway would be left: name one');
     return steps;
   },
 };

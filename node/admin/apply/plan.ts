@@ -68,7 +68,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
     );
 
   const locate = (path: Path, message: string) => ({
-    line: yaml.lineOf(path),
+    line: yaml.getLine(path),
     text: `${path.join('.')}: ${message}`,
   });
   const problems: ReturnType<typeof locate>[] = [];
@@ -78,7 +78,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
     prune,
     folder: dirname(file),
     planned: await fetchCurrentNames(api),
-    problem: (path, message) => void problems.push(locate(path, message)),
+    reportProblem: (path, message) => void problems.push(locate(path, message)),
     warn: (path, message) => void warnings.push(locate(path, message)),
   };
   const steps = await planSections(yaml.value, context);
@@ -88,14 +88,14 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
   return {
     problems: [],
     warnings: formatMessages(warnings),
-    steps: steps.map((step) => ({ ...step, location: `${file}:${yaml.lineOf(step.path)}` })),
+    steps: steps.map((step) => ({ ...step, location: `${file}:${yaml.getLine(step.path)}` })),
   };
 }
 
 async function planSections(input: Mapping, context: PlanContext): Promise<Step[]> {
   const names = SECTIONS.map(({ name }) => name);
   for (const name of Object.keys(input).filter((key) => !names.includes(key)))
-    context.problem([name], `there is no such section; the sections are ${names.join(', ')}`);
+    context.reportProblem([name], `there is no such section; the sections are ${names.join(', ')}`);
   const changes: Step[] = [];
   const removals: Step[] = [];
   for (const { name, plan } of SECTIONS.filter((section) => Object.hasOwn(input, section.name))) {
@@ -118,7 +118,7 @@ function rejectIfInUse([section, name]: Path, context: PlanContext): void {
     ),
   ];
   if (dependents.length > 0)
-    context.problem(
+    context.reportProblem(
       [String(section)],
       `${name} cannot be removed while it is used by ${dependents.map(([dependent]) => dependent).join(', ')}`,
     );
@@ -138,7 +138,7 @@ async function fetchCurrentNames(api: Api): Promise<PlanContext['planned']> {
 
 export async function exportState(api: Api): Promise<{ value: Mapping; text: string }> {
   const value: Record<string, unknown> = {};
-  for (const { name, current } of SECTIONS) value[name] = await current(api);
+  for (const { name, fetchCurrent } of SECTIONS) value[name] = await fetchCurrent(api);
   return {
     value,
     text: FILE_HEADER + stringify(value, { lineWidth: YAML_LINE_WIDTH, aliasDuplicateObjects: false }),

@@ -14,7 +14,7 @@ export function readReferencedFile<T>(
     return read(resolve(context.folder, name));
   } catch (error) {
     const { code, message } = error as Error & { code?: string };
-    context.problem(path, code === 'ENOENT' ? `there is no file ${name}` : message);
+    context.reportProblem(path, code === 'ENOENT' ? `there is no file ${name}` : message);
     return undefined;
   }
 }
@@ -29,10 +29,10 @@ export function readPassword(
   const path = [...parent, `${kind}File`];
   if (typeof name !== 'string') {
     const content = kind === 'password' ? 'the password of this user' : 'the secret or key';
-    context.problem(path, `is missing: name a file that contains ${content}`);
+    context.reportProblem(path, `is missing: name a file that contains ${content}`);
     return undefined;
   }
   const password = readReferencedFile(context, path, name, readPasswordFile);
-  if (password === '') context.problem(path, `${name} is empty`);
+  if (password === '') context.reportProblem(path, `${name} is empty`);
   return password;
 }

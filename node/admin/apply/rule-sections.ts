@@ -33,7 +33,7 @@ const fetchPolicyState = (api: Api, organisation?: string) => api.policy.state.q
 const listOrganisations = (api: Api) => api.organisations.list.query();
 
 /** The warnings of `policy publish`, for the settings that the file's earlier sections will have made. */
-async function configurationWarnings(
+async function fetchConfigurationWarnings(
   { api, planned }: PlanContext,
   ruleSet: RuleSet,
   organisation: string | undefined,
@@ -66,39 +66,43 @@ async function planRules(
   const { api } = context;
   const parsed = parseRuleSet(input);
   if ('problems' in parsed) {
-    for (const problem of parsed.problems) context.problem(subPath(path, problem.path), problem.message);
+    for (const problem of parsed.problems)
+      context.reportProblem(subPath(path, problem.path), problem.message);
     return [];
   }
-  const { book } = parsed;
+  const { ruleSet } = parsed;
   const isNew =
     organisation !== undefined && !(await listOrganisations(api)).some(({ name }) => name === organisation);
   const state = isNew ? null : await fetchPolicyState(api, organisation);
   const current = state?.published?.book ?? DEFAULT_RULE_SET;
-  const lines = diff(current, book);
+  const lines = diff(current, ruleSet);
   if (state?.isCommon) lines.push('~ its own rules instead of the common ones');
   if (lines.length === 0) return [];
   const ownRules = current.rules.filter((rule) => !isDemoRule(rule));
-  if (!isNew) rejectLostEntries(context, [...path, 'rules'], ownRules, book.rules);
+  if (!isNew) rejectLostEntries(context, [...path, 'rules'], ownRules, ruleSet.rules);
   const draft = state?.draft ?? null;
-  if (draft && diff(draft.book, book).length > 0)
-    context.problem(path, `${draft.by} has saved another draft: publish it, or run sealgate policy discard`);
-  const routes = referencedRoutes(book);
+  if (draft && diff(draft.book, ruleSet).length > 0)
+    context.reportProblem(
+      path,
+      `${draft.by} has saved another draft: publish it, or run sealgate policy discard`,
+    );
+  const routes = referencedRoutes(ruleSet);
   const names = routes.length === 0 ? [] : await api.policy.routes.query(isNew ? {} : { organisation });
-  const report = isNew ? context.warn : context.problem;
+  const report = isNew ? context.warn : context.reportProblem;
   for (const { rule, via } of routes.filter(({ via }) => !names.includes(via)))
     report(path, `the rule '${rule}' uses the unknown route '${via}'`);
   // Only the gateway can check user groups and attributes.
-  const { doubts: sourceWarnings } = await api.policy.checkSource.mutate({ source: JSON.stringify(book) });
+  const { doubts: sourceWarnings } = await api.policy.checkSource.mutate({ source: JSON.stringify(ruleSet) });
   for (const warning of sourceWarnings) context.warn(subPath(path, warning.path), warning.message);
-  for (const gap of coverageGaps(book)) context.warn(path, describeGap(gap));
-  for (const warning of await configurationWarnings(context, book, organisation, isNew))
+  for (const gap of coverageGaps(ruleSet)) context.warn(path, describeGap(gap));
+  for (const warning of await fetchConfigurationWarnings(context, ruleSet, organisation, isNew))
     context.warn(path, warning);
   const run = async (reason: string): Promise<void> => {
     const { version } = state ?? (await fetchPolicyState(api, organisation));
     // An existing draft may await four-eyes approval, which is tied to its version.
-    if (!draft) await api.policy.saveDraft.mutate({ organisation, book, version, reason });
+    if (!draft) await api.policy.saveDraft.mutate({ organisation, book: ruleSet, version, reason });
     const saved = await fetchPolicyState(api, organisation);
-    if (diff(saved.draft?.book, book).length > 0)
+    if (diff(saved.draft?.book, ruleSet).length > 0)
       throw new CommandFailed('Someone else has changed the draft in the meantime.');
     await api.policy.publish.mutate({ organisation, version: saved.version, reason });
   };
@@ -107,13 +111,13 @@ async function planRules(
 
 export const ruleSetSection: Section = {
   name: 'ruleBook',
-  current: async (api) => (await fetchPolicyState(api)).published?.book ?? DEFAULT_RULE_SET,
+  fetchCurrent: async (api) => (await fetchPolicyState(api)).published?.book ?? DEFAULT_RULE_SET,
   plan: (input, context) => planRules(context, ['ruleBook'], input),
 };
 
 export const organisationRuleSetsSection: Section = {
   name: 'organisationRuleBooks',
-  async current(api) {
+  async fetchCurrent(api) {
     const ruleSets: Record<string, unknown> = {};
     for (const { name, ownRules } of await listOrganisations(api))
       if (ownRules) ruleSets[name] = (await fetchPolicyState(api, name)).published?.book;
@@ -145,13 +149,14 @@ function listRuleProblems({ problems, missed }: ConnectionRulesChangeResult): st
 
 export const connectionRulesSection: Section = {
   name: 'connectionRules',
-  current: async (api) => (await fetchConnectionPolicy(api)).rules,
+  fetchCurrent: async (api) => (await fetchConnectionPolicy(api)).rules,
   async plan(input, context) {
     const { api } = context;
     const path = ['connectionRules'];
     const parsed = readConnectionRules(input);
     if ('problems' in parsed) {
-      for (const problem of parsed.problems) context.problem(subPath(path, problem.path), problem.message);
+      for (const problem of parsed.problems)
+        context.reportProblem(subPath(path, problem.path), problem.message);
       return [];
     }
     const { rules, version } = await fetchConnectionPolicy(api);
@@ -161,7 +166,7 @@ export const connectionRulesSection: Section = {
     const setRules = api.door.setRules; // legacy name
     const applyRules = async (reason: string, dryRun: boolean): Promise<string[]> =>
       listRuleProblems(await setRules.mutate({ source: JSON.stringify(input), version, dryRun, reason }));
-    for (const problem of await applyRules('dry run', true)) context.problem(path, problem);
+    for (const problem of await applyRules('dry run', true)) context.reportProblem(path, problem);
     const run = async (reason: string): Promise<void> => {
       const [problem] = await applyRules(reason, false);
       if (problem !== undefined) throw new CommandFailed(problem);
@@ -180,7 +185,7 @@ async function fetchLimits(api: Api): Promise<Mapping> {
 
 export const connectionLimitsSection: Section = {
   name: 'connectionLimits',
-  current: fetchLimits,
+  fetchCurrent: fetchLimits,
   async plan(input, context) {
     const { api } = context;
     const path = ['connectionLimits'];

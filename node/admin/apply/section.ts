@@ -40,7 +40,7 @@ export interface PlanContext {
     pdf?: PdfPolicy;
   };
   /** Prevents the whole file from being applied. */
-  problem(path: Path, message: string): void;
+  reportProblem(path: Path, message: string): void;
   /** Reported, but does not prevent anything. */
   warn(path: Path, message: string): void;
 }
@@ -48,7 +48,7 @@ export interface PlanContext {
 export interface Section {
   readonly name: string;
   /** The gateway's current state, in the format of the file. */
-  current(api: Api): Promise<unknown>;
+  fetchCurrent(api: Api): Promise<unknown>;
   plan(input: unknown, context: PlanContext): Promise<readonly Step[]>;
 }
 
@@ -78,7 +78,7 @@ export function validate<T>(
       value,
     );
     const key = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
-    context.problem([...path, ...issue.path.map(String), ...key], valueProblem(issue, actual));
+    context.reportProblem([...path, ...issue.path.map(String), ...key], valueProblem(issue, actual));
   }
   return undefined;
 }
@@ -96,12 +96,12 @@ export function parseEntries<Value>(
 ): Map<string, { readonly path: Path; readonly desired: Value | undefined }> {
   const entries = new Map<string, { path: Path; desired: Value | undefined }>();
   if (!isMapping(input))
-    context.problem([section], 'expected a mapping of names to values; write {} for none');
+    context.reportProblem([section], 'expected a mapping of names to values; write {} for none');
   for (const [rawName, value] of Object.entries(isMapping(input) ? input : {})) {
     const path = [section, rawName];
     const name = parseName(rawName, path);
     if (name === null) continue;
-    if (entries.has(name)) context.problem(path, `${name} is listed twice`);
+    if (entries.has(name)) context.reportProblem(path, `${name} is listed twice`);
     entries.set(name, { path, desired: validate(context, path, schema, value ?? {}) });
   }
   return entries;
@@ -131,12 +131,12 @@ export function rejectLostEntries(
     .filter(({ name }) => !desired.some((entry) => entry.name === name))
     .map(({ name }) => `'${name}'`);
   if (lost.length > 0 && !context.prune)
-    context.problem(path, `this would remove ${lost.join(', ')}: add it to the file, or give --prune`);
+    context.reportProblem(path, `this would remove ${lost.join(', ')}: add it to the file, or give --prune`);
 }
 
 export function parseOwnDomain(context: PlanContext, rawName: string, path: Path): string | null {
   const domain = canonicalDomain(rawName);
   if (domain !== null && context.planned.domains.has(domain)) return domain;
-  context.problem(path, `${rawName} is not one of your mail domains: add it under domains`);
+  context.reportProblem(path, `${rawName} is not one of your mail domains: add it under domains`);
   return null;
 }

@@ -41,7 +41,7 @@ function extractPasswordFiles(context: PlanContext, input: unknown, files: Map<n
     if (!isMapping(source) || !isMapping(source.user)) return source;
     const { passwordFile, ...user } = source.user;
     if ('password' in user)
-      context.problem(
+      context.reportProblem(
         ['keyServers', 'sources', index, 'user', 'password'],
         'put it in a separate file, and name that file as passwordFile',
       );
@@ -53,7 +53,7 @@ function extractPasswordFiles(context: PlanContext, input: unknown, files: Map<n
 
 export const keyServersSection: Section = {
   name: 'keyServers',
-  async current(api) {
+  async fetchCurrent(api) {
     const search = await fetchKeySearch(api);
     const sources = search.sources.map((source) =>
       source.kind === 'ldap' && source.user ? { ...source, user: { dn: source.user.dn } } : source,
@@ -71,7 +71,8 @@ export const keyServersSection: Section = {
     if (!desired || lines.length === 0) return [];
     rejectLostEntries(context, [...path, 'sources'], current.sources, desired.sources);
     const decision = keySearchSetting.decide({ value: desired, at: 0 }, current);
-    if (decision.kind === 'refused') context.problem([...path, 'sources'], refusal(decision.refusal).message);
+    if (decision.kind === 'refused')
+      context.reportProblem([...path, 'sources'], refusal(decision.refusal).message);
     const sources = desired.sources.map((source, index) => {
       if (source.kind !== 'ldap' || source.user === null) return source;
       const { dn } = source.user;
@@ -87,7 +88,7 @@ export const keyServersSection: Section = {
 
 export const smsSection: Section = {
   name: 'sms',
-  current: async (api) => (await api.sms.settings.query()).settings,
+  fetchCurrent: async (api) => (await api.sms.settings.query()).settings,
   async plan(input, context) {
     const { api } = context;
     const path = ['sms'];
@@ -104,9 +105,9 @@ export const smsSection: Section = {
     if (!settings || lines.length === 0) return [];
     const { provider } = settings;
     context.planned.hasSmsProvider = Boolean(provider);
-    const decision = smsSetting.decide({ value: { settings, secret: '' }, at: 0 }, smsSetting.zero);
+    const decision = smsSetting.decide({ value: { settings, secret: '' }, at: 0 }, smsSetting.initialState);
     if (decision.kind === 'refused')
-      context.problem([...path, 'provider'], refusal(decision.refusal).message);
+      context.reportProblem([...path, 'provider'], refusal(decision.refusal).message);
     const isStored = hasSecret && canKeepSecret(current.provider, provider) && passwordFile === undefined;
     const secret =
       provider && needsSecret(provider) && !isStored ? readPassword(context, path, passwordFile) : undefined;
@@ -127,7 +128,7 @@ const fetchTimeStampServers = (api: Api) => api.timeStamps.servers.query();
 function parseUrl(context: PlanContext, rawName: string, path: Path): string | null {
   const url = URL.parse(rawName);
   if (url && /^https?:$/.test(url.protocol) && !url.username && !url.password) return url.href;
-  context.problem(path, 'the URL must begin with https:// or http://, and must not contain a password');
+  context.reportProblem(path, 'the URL must begin with https:// or http://, and must not contain a password');
   return null;
 }
 
@@ -140,7 +141,7 @@ function readTrustedFile(file: string): { base64: string; fingerprints: string[]
 
 export const timeStampServersSection: Section = {
   name: SECTION,
-  current: async (api) =>
+  fetchCurrent: async (api) =>
     Object.fromEntries(
       (await fetchTimeStampServers(api)).map(({ url, user, policy }) => [url, { user, policy }]),
     ),
@@ -154,11 +155,11 @@ export const timeStampServersSection: Section = {
     const servers = existing.map(({ url }) => ({ url, ...defaults }));
     for (const [url, { path, desired }] of entries) {
       if (!desired) continue;
-      const row = existing.find((server) => server.url === url);
+      const existingServer = existing.find((server) => server.url === url);
       const current = {
-        user: row?.user ?? null,
-        policy: row?.policy ?? null,
-        trusted: row?.trusted.map((certificate) => certificate.fingerprint) ?? [],
+        user: existingServer?.user ?? null,
+        policy: existingServer?.policy ?? null,
+        trusted: existingServer?.trusted.map((certificate) => certificate.fingerprint) ?? [],
       };
       const { user = current.user, policy = current.policy, trustedFile } = desired;
       const file =
@@ -171,26 +172,26 @@ export const timeStampServersSection: Section = {
         trusted: file === undefined ? current.trusted : (file?.fingerprints ?? []),
       };
       const lines = diff(current, after);
-      if (row && lines.length === 0) continue;
+      if (existingServer && lines.length === 0) continue;
       const decision = timeStampDecider.decide(
         { type: 'SetTimeStampServer', url, ...after, user: null, at: 0 },
         { servers, version: 0 },
       );
       if (decision.kind === 'refused')
-        context.problem(
+        context.reportProblem(
           path,
           decision.refusal === 'too-many'
             ? refusal('too-many').message
             : 'policy must be an OID, and trustedFile may contain at most ten certificates',
         );
-      if (!row) servers.push({ url, ...defaults });
+      if (!existingServer) servers.push({ url, ...defaults });
       const password =
         user === null || user === current.user
           ? undefined
           : readPassword(context, path, desired.passwordFile);
       const input = { url, user, password, policy, trusted: file && { base64: file.base64 } };
       const run = (reason: string) => api.timeStamps.set.mutate({ ...input, reason });
-      steps.push({ sign: row ? '~' : '+', path, lines, run });
+      steps.push({ sign: existingServer ? '~' : '+', path, lines, run });
     }
     const urls = existing.map(({ url }) => url);
     for (const url of namesToPrune(context, SECTION, urls, entries)) {

@@ -7,8 +7,8 @@ import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
 import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import {
   ALL_DOMAINS,
+  findNoticeProblems,
   type NoticeTemplate,
-  noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
 import { omitUnusedSettings, pdfPolicySchema, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { omitEmptyFields, templateSchema } from '#domain/partners/pdf/template-record.ts';
@@ -36,19 +36,19 @@ import {
 interface Setting<Value> {
   readonly name: string;
   readonly schema: z.ZodType<Value>;
-  current(api: Api): Promise<Value>;
-  /** Checks that the gateway makes in addition to the schema. */
+  fetchCurrent(api: Api): Promise<Value>;
+  /** Repeats the gateway's validation that goes beyond the schema. */
   check?(value: Value, context: PlanContext, path: Path): void | Promise<void>;
   set(api: Api, value: Value, reason: string): Promise<unknown>;
 }
 
 /** Fields that the file omits keep their values. */
-function settingSection<Value>({ name, schema, current, check, set }: Setting<Value>): Section {
+function settingSection<Value>({ name, schema, fetchCurrent, check, set }: Setting<Value>): Section {
   return {
     name,
-    current,
+    fetchCurrent,
     async plan(input, context) {
-      const before = await current(context.api);
+      const before = await fetchCurrent(context.api);
       const after = validate(context, [name], schema, merge(before, input));
       if (after === undefined) return [];
       const lines = diff(before, after);
@@ -80,7 +80,7 @@ function declaredSettingSection<Value>(
   return settingSection<Value>({
     name,
     schema,
-    current: async (api) => schema.parse((await resolveProcedure(api, admin.read).query())[field ?? '']),
+    fetchCurrent: async (api) => schema.parse((await resolveProcedure(api, admin.read).query())[field ?? '']),
     set: (api, value, reason) =>
       resolveProcedure(api, admin.change).mutate({ ...toFields(field, value), reason }),
     ...overrides,
@@ -90,7 +90,7 @@ function declaredSettingSection<Value>(
 interface DomainSetting<Value> extends Pick<Setting<Value>, 'name' | 'schema' | 'check'> {
   set(api: Api, domain: string, value: Value, reason: string): Promise<unknown>;
   remove(api: Api, domain: string, reason: string): Promise<unknown>;
-  current(api: Api): Promise<readonly (readonly [string, Value])[]>;
+  fetchCurrent(api: Api): Promise<readonly (readonly [string, Value])[]>;
 }
 
 function domainSettingSection<Value>({
@@ -98,15 +98,15 @@ function domainSettingSection<Value>({
   schema,
   set,
   remove,
-  current,
+  fetchCurrent,
   check,
 }: DomainSetting<Value>): Section {
   return {
     name,
-    current: async (api) => Object.fromEntries(await current(api)),
+    fetchCurrent: async (api) => Object.fromEntries(await fetchCurrent(api)),
     async plan(input, context) {
       const { api } = context;
-      const existing = new Map(await current(api));
+      const existing = new Map(await fetchCurrent(api));
       const parseName = (rawName: string, path: Path) =>
         rawName === ALL_DOMAINS || existing.has(rawName) ? rawName : parseOwnDomain(context, rawName, path);
       const entries = parseEntries(context, name, input, parseName, z.unknown());
@@ -129,11 +129,11 @@ function domainSettingSection<Value>({
 }
 
 const domainKeyDiscovery = declaredSettingSection(discoverySetting, {
-  current: async (api) => (await api.discovery.state.query()).settings,
+  fetchCurrent: async (api) => (await api.discovery.state.query()).settings,
 });
 
 const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
-  current: (api) => api.webmail.policy.query(),
+  fetchCurrent: (api) => api.webmail.policy.query(),
   check({ url }, { planned }) {
     planned.webmailUrl = url;
   },
@@ -141,20 +141,20 @@ const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
 
 const pdfPolicy = declaredSettingSection(pdfPolicySetting, {
   schema: pdfPolicySchema.transform(omitUnusedSettings),
-  current: async (api) => (await api.pdf.policy.query()).policy,
+  fetchCurrent: async (api) => (await api.pdf.policy.query()).policy,
   check(policy, context, path) {
     context.planned.pdf = policy;
     const hasWebmail = context.planned.webmailUrl !== null;
     const command = { value: policy, hasWebmail, at: 0 };
-    const decision = pdfPolicySetting.decide(command, pdfPolicySetting.zero);
-    if (decision.kind === 'refused') context.problem(path, refusal(decision.refusal).message);
+    const decision = pdfPolicySetting.decide(command, pdfPolicySetting.initialState);
+    if (decision.kind === 'refused') context.reportProblem(path, refusal(decision.refusal).message);
   },
   set: (api, policy, reason) =>
     api.pdf.setPolicy.mutate({ policy: { singleSignIn: false, ...policy }, reason }),
 });
 
 const contact = declaredSettingSection(contactSetting, {
-  current: async (api) => (await api.contact.settings.query()).settings,
+  fetchCurrent: async (api) => (await api.contact.settings.query()).settings,
   check({ mailboxes = [] }, context, path) {
     for (const { address } of mailboxes)
       parseOwnDomain(context, address.slice(address.lastIndexOf('@') + 1), [...path, 'mailboxes']);
@@ -173,14 +173,14 @@ const mailChecks = settingSection({
       .transform((rawName) => canonicalDomain(rawName) ?? rawName)
       .nullable(),
   }),
-  current: async (api) => (await api.dkim.state.query()).checks,
+  fetchCurrent: async (api) => (await api.dkim.state.query()).checks,
   async check({ listeners, sealer }, context, path) {
     if (sealer !== null) parseOwnDomain(context, sealer, [...path, 'sealer']);
-    const state = await context.api.door.state.query(); // legacy name
+    const state = await context.api.door.state.query(); // `door` is the connection policy API (legacy name).
     const listenerNames = state.listeners.map(({ name }) => name);
     for (const name of listeners === 'all' ? [] : listeners)
       if (!listenerNames.includes(name))
-        context.problem([...path, 'listeners'], `'${name}' is not one of ${listenerNames.join(', ')}`);
+        context.reportProblem([...path, 'listeners'], `'${name}' is not one of ${listenerNames.join(', ')}`);
   },
   set: (api, checks, reason) =>
     api.dkim.chooseChecks.mutate({ ...checks, reason } as Input<'dkim.chooseChecks'>),
@@ -189,7 +189,7 @@ const mailChecks = settingSection({
 const quarantineDigest = settingSection({
   name: 'heldDigest',
   schema: inputSchema('queue.setDigest', 'settings'),
-  current: (api) => api.queue.digest.query(),
+  fetchCurrent: (api) => api.queue.digest.query(),
   check(settings, context, path) {
     if (settings === null) return;
     for (const address of settings.to)
@@ -197,7 +197,7 @@ const quarantineDigest = settingSection({
     try {
       new Intl.DateTimeFormat('en', { timeZone: settings.zone });
     } catch {
-      context.problem([...path, 'zone'], `${settings.zone} is not a time zone such as Europe/Berlin`);
+      context.reportProblem([...path, 'zone'], `${settings.zone} is not a time zone such as Europe/Berlin`);
     }
   },
   set: (api, settings, reason) =>
@@ -207,7 +207,7 @@ const quarantineDigest = settingSection({
 const reportRecipients = settingSection({
   name: 'reportRecipients',
   schema: inputSchema('reports.setRecipients', 'to'),
-  current: (api) => api.reports.recipients.query(),
+  fetchCurrent: (api) => api.reports.recipients.query(),
   check(to, context, path) {
     for (const address of to) parseOwnDomain(context, address.slice(address.indexOf('@') + 1), path);
   },
@@ -221,7 +221,7 @@ const publicRoots = settingSection({
     additions: inputSchema('publicRoots.configure', 'additions'),
     url: inputSchema('publicRoots.configure', 'url'),
   }),
-  async current(api) {
+  async fetchCurrent(api) {
     const { enabled, additions, url } = await api.publicRoots.list.query();
     return { enabled, additions, url };
   },
@@ -229,7 +229,7 @@ const publicRoots = settingSection({
 });
 
 const seatLimit = declaredSettingSection(seatLimitSetting, {
-  current: async (api) => (await api.directory.seats.query()).limit,
+  fetchCurrent: async (api) => (await api.directory.seats.query()).limit,
 });
 
 const certificateProfiles = domainSettingSection({
@@ -237,10 +237,10 @@ const certificateProfiles = domainSettingSection({
   schema: inputSchema('issuance.setProfile', 'profile'),
   set: (api, domain, profile, reason) => api.issuance.setProfile.mutate({ domain, profile, reason }),
   remove: (api, domain, reason) => api.issuance.removeProfile.mutate({ domain, reason }),
-  current: async (api) => (await api.issuance.profiles.query()).map((row) => [row.domain, row.profile]),
+  fetchCurrent: async (api) => (await api.issuance.profiles.query()).map((row) => [row.domain, row.profile]),
   check({ organization }, context, path) {
     if (organization && !isOrganizationIdentifier(organization.identifier))
-      context.problem(
+      context.reportProblem(
         [...path, 'organization', 'identifier'],
         'include the register and country, as in NTRNL-12345678',
       );
@@ -252,13 +252,13 @@ const noticeTemplates = domainSettingSection({
   schema: inputSchema('notices.setTemplate', 'template'),
   set: (api, domain, template, reason) => api.notices.setTemplate.mutate({ domain, template, reason }),
   remove: (api, domain, reason) => api.notices.removeTemplate.mutate({ domain, reason }),
-  async current(api) {
+  async fetchCurrent(api) {
     const { templates } = await api.notices.templates.query();
     return templates.map((row) => [row.domain, row.template]);
   },
   check(template, context, path) {
-    for (const { language, kind, word, problem } of noticeProblems(template as NoticeTemplate))
-      context.problem(
+    for (const { language, kind, word, problem } of findNoticeProblems(template as NoticeTemplate))
+      context.reportProblem(
         [...path, language, kind],
         `{${word}} ${problem === 'missing' ? 'is missing' : 'is not a known placeholder'}`,
       );
@@ -274,7 +274,7 @@ const pdfTemplates = domainSettingSection({
     return api.pdf.setTemplate.mutate({ domain, template, reason });
   },
   remove: (api, domain, reason) => api.pdf.removeTemplate.mutate({ domain, reason }),
-  current: async (api) => (await api.pdf.templates.query()).map((row) => [row.domain, row.template]),
+  fetchCurrent: async (api) => (await api.pdf.templates.query()).map((row) => [row.domain, row.template]),
 });
 
 const FIRST_USE_SECTION = 'trustOnFirstUse';
@@ -288,12 +288,12 @@ async function fetchFirstUseSettings(api: Api): Promise<Map<string, boolean>> {
 
 const trustOnFirstUse: Section = {
   name: FIRST_USE_SECTION,
-  current: async (api) => Object.fromEntries(await fetchFirstUseSettings(api)),
+  fetchCurrent: async (api) => Object.fromEntries(await fetchFirstUseSettings(api)),
   async plan(input, context) {
     const current = await fetchFirstUseSettings(context.api);
     const parseName = (rawName: string, path: Path): string | null => {
       const domain = rawName === EVERY_DOMAIN ? rawName : canonicalDomain(rawName);
-      if (domain === null) context.problem(path, `${rawName} is not a domain name`);
+      if (domain === null) context.reportProblem(path, `${rawName} is not a domain name`);
       return domain;
     };
     const setFirstUse = (domain: string, enabled: boolean | null) => (reason: string) =>
@@ -304,7 +304,7 @@ const trustOnFirstUse: Section = {
       const before = current.get(domain) ?? (domain === EVERY_DOMAIN ? false : undefined);
       if (desired === undefined || desired === before) continue;
       if (desired && context.planned.domains.has(domain))
-        context.problem(path, `${domain} is one of your own mail domains`);
+        context.reportProblem(path, `${domain} is one of your own mail domains`);
       const sign = before === undefined ? '+' : '~';
       steps.push({ sign, path, lines: diff(before, desired), run: setFirstUse(domain, desired) });
     }

@@ -16,7 +16,7 @@ import { addressDigest } from '#domain/users/erasure/pseudonym.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { formatEventLine, formatHeaderLine, parseHeader, parseLine } from './export-format.ts';
 
-export interface ProvenErasure {
+export interface VerifiedErasure {
   readonly address: string;
   readonly clusterId: string;
   readonly event: StoredEvent;
@@ -47,7 +47,7 @@ function renderStatement(
 ): { address: string; text: string } {
   const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
   if (erased.type !== 'AddressErased') throw new Error('is not about a completed erasure');
-  const subject = erased.of;
+  const subject = erased.of; // The salted digest of the erased address.
   const address =
     subject && addressDigest(subject.salt, claimedAddress) === subject.digest
       ? claimedAddress
@@ -73,7 +73,9 @@ function renderStatement(
 }
 
 /** Returns what the file proves on its own, or a description of what is wrong with it. */
-export async function readErasureProof(text: string): Promise<ProvenErasure | { readonly problem: string }> {
+export async function readErasureProof(
+  text: string,
+): Promise<VerifiedErasure | { readonly problem: string }> {
   const [header = '', lastLine = ''] = text.split(/(?<=\n)/).slice(-2);
   try {
     const { clusterId, keys } = parseHeader(Buffer.from(header));

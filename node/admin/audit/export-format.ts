@@ -99,10 +99,10 @@ export function formatEventLine(event: StoredEvent): string {
       reason: event.reason,
       id: event.id,
       node: event.node,
-      payload: isText ? text : { base64url: base64url(event.payload) },
+      payload: isText ? text : { base64url: toBase64Url(event.payload) },
       prev: toHex(event.prev),
       hash: toHex(event.hash),
-      signature: base64url(event.signature),
+      signature: toBase64Url(event.signature),
       redactedBy: event.redacted?.toString(),
     },
   })}\n`;
@@ -117,7 +117,7 @@ export function formatHeadLine(kind: 'checkpoint' | 'end', head: SignedHead): st
     hash: toHex(head.hash),
     atMs,
     node,
-    signature: base64url(head.signature),
+    signature: toBase64Url(head.signature),
   };
   return `${JSON.stringify({ [kind]: fields })}\n`;
 }
@@ -169,5 +169,5 @@ function toSignedHead(purpose: HeadPurpose, parsed: z.infer<typeof headSchema>):
   };
 }
 
-const base64url = (value: Uint8Array): string => Buffer.from(value).toString('base64url');
+const toBase64Url = (value: Uint8Array): string => Buffer.from(value).toString('base64url');
 const toHex = (value: Uint8Array): string => Buffer.from(value).toString('hex');

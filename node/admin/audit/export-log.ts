@@ -51,7 +51,7 @@ export async function exportLog(ledger: ExportSource, path: string): Promise<Exp
 export async function* exportChunks(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
   const head = await ledger.signExport();
-  const checkpoints = checkpointsUntil(ledger, head.position);
+  const checkpoints = readCheckpointsUntil(ledger, head.position);
   let checkpoint = await checkpoints.next();
   const signers = Object.entries(await ledger.signers());
   const keys = signers.map(([node, raw]) => [node, Buffer.from(raw).toString('base64url')] as const);
@@ -74,7 +74,7 @@ export async function* exportChunks(ledger: ExportSource): AsyncGenerator<string
   return head;
 }
 
-async function* checkpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
+async function* readCheckpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
   for (let from = 1n; ; ) {
     const chunk = await ledger.checkpoints(from, CHECKPOINT_BATCH_SIZE);
     for (const checkpoint of chunk) {

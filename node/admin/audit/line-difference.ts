@@ -13,17 +13,22 @@ const splitLines = (text: string): string[] => (text === '' ? [] : text.trimEnd(
 
 /** Returns the changed lines in document order. */
 export function diffTextLines(before: string, after: string): ChangedLine[] {
-  const a = splitLines(before);
-  const b = splitLines(after);
+  const beforeLines = splitLines(before);
+  const afterLines = splitLines(after);
   // Trim the common prefix and suffix first, so that one large inserted block is reported exactly even beyond
   // EDITS_MAX.
-  const shorter = Math.min(a.length, b.length);
-  let head = 0;
-  while (head < shorter && a[head] === b[head]) head += 1;
-  let tail = 0;
-  while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
-  const removed = a.slice(head, a.length - tail);
-  const added = b.slice(head, b.length - tail);
+  const minLength = Math.min(beforeLines.length, afterLines.length);
+  let prefixLength = 0;
+  while (prefixLength < minLength && beforeLines[prefixLength] === afterLines[prefixLength])
+    prefixLength += 1;
+  let suffixLength = 0;
+  while (
+    prefixLength + suffixLength < minLength &&
+    beforeLines.at(-1 - suffixLength) === afterLines.at(-1 - suffixLength)
+  )
+    suffixLength += 1;
+  const removed = beforeLines.slice(prefixLength, beforeLines.length - suffixLength);
+  const added = afterLines.slice(prefixLength, afterLines.length - suffixLength);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
   if (!changes) return [...toChangedLines('removed', removed), ...toChangedLines('added', added)];
   return changes

@@ -35,14 +35,14 @@ const toPastState = (fold: LogFold): PastState => ({
 });
 
 /** `fold` must not be past `moment`. */
-export async function stateAt(fold: LogFold, moment: Moment): Promise<PastState> {
+export async function getStateAt(fold: LogFold, moment: Moment): Promise<PastState> {
   await fold.advanceTo(moment);
   return toPastState(fold);
 }
 
 /** `fold` must not be past `from`. */
-export async function changesBetween(fold: LogFold, from: Moment, to: Moment): Promise<Changes> {
-  const before = await stateAt(fold, from);
+export async function getChangesBetween(fold: LogFold, from: Moment, to: Moment): Promise<Changes> {
+  const before = await getStateAt(fold, from);
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))
     throw new MomentError('the second moment is before the first');
   const causes = new RowCauses(fold);

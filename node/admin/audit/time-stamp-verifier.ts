@@ -36,7 +36,7 @@ export interface TimeStampReport {
   readonly last: { readonly position: string; readonly atMs: number } | null;
   /** The timestamp authorities, each with the SHA-256 of its certificate. */
   readonly authorities: readonly { readonly name: string; readonly fingerprint: string }[];
-  /** Whether the authorities were verified against trusted roots. */
+  /** Whether `authorities` were verified against trusted roots. The name is part of the JSON output. */
   readonly areTrusted: boolean;
 }
 

@@ -18,6 +18,7 @@ import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from '
 
 const LINE_BYTES_MAX = 16 * 1024 * 1024; // A 1 MiB payload grows at most sixfold in JSON.
 const ED25519_BYTES = 32;
+const LINE_FEED = 0x0a;
 
 /** JSON-serialisable: positions are decimal strings. */
 export interface AuditReport {
@@ -209,7 +210,7 @@ async function* readLines(path: string): AsyncGenerator<Buffer> {
   let bytes = 0;
   for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
     let offset = 0;
-    for (let end = chunk.indexOf(10, offset); end >= 0; end = chunk.indexOf(10, offset)) {
+    for (let end = chunk.indexOf(LINE_FEED, offset); end >= 0; end = chunk.indexOf(LINE_FEED, offset)) {
       yield Buffer.concat([...parts, chunk.subarray(offset, end + 1)]);
       parts = [];
       bytes = 0;

@@ -1,7 +1,7 @@
 /**
  * Decides which files of the data folder go into a backup, and in what order, while mail is flowing.
  *
- * A message moves from the copies of another gateway's messages or from hold ▶ spool ▶ hold or queue, and reaches the
+ * A message moves from a shadow copy or quarantine to the spool, then to quarantine or the queue. It reaches the
  * next folder before it leaves the previous one. Reading the folders in that order may copy a message twice but never
  * misses one. Delivery markers and adoption records are read after the queue, so that messages delivered in the
  * meantime are not sent again. The messages are then scanned once more, for the reports that those markers depend on,
@@ -13,7 +13,7 @@
 import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { behindFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
+import { catchingUpFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 
 export const MESSAGE_FILE_SUFFIX = '.sgf';
 
@@ -24,7 +24,7 @@ export const mailFolders = (layout: Layout): string[] => [
   layout.spoolQuarantine,
   layout.spoolReady,
   layout.spoolQuarantine,
-  layout.spoolKept,
+  layout.spoolRetained,
   layout.queueReports,
   layout.queueReady,
   layout.spoolTls,
@@ -65,15 +65,15 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     join(root, 'run'),
     join(root, 'lost+found'),
     layout.processLocks,
-    layout.unpacked,
-    layout.restored,
+    layout.unpackedBackup,
+    layout.restoreMarker,
     layout.sendFence,
     layout.clockComparison,
     layout.receivePolicyUntil,
     layout.queueRequests,
     layout.levels,
     takeoverFlagPath(layout.conversations),
-    behindFlagPath(layout.conversations),
+    catchingUpFlagPath(layout.conversations),
     // The log is copied through `ledger`, at a single position. A stale copy of etcd's data could undo changes.
     ...['log', 'head', 'open', 'snapshots', 'rebuilt', 'purge'].map((name) => join(ledger, name)),
     layout.etcd,

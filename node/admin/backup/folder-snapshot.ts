@@ -24,6 +24,7 @@ export interface OpenFile {
 export async function snapshotFolder(folder: string): Promise<OpenFile[]> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     // A database that is being replaced is briefly at `.tmp` (node/storage/trace/history-database.ts).
+    // The folder is checked twice, because it may be renamed back between the first two checks.
     if (![folder, `${folder}.tmp`, folder].some((path) => existsSync(path))) return [];
     const files = openIfStable(folder);
     if (files) return files;
@@ -41,6 +42,7 @@ function openIfStable(folder: string): OpenFile[] | null {
       const fd = openSync(path, 'r');
       files.push({ path, fd, stats: fstatSync(fd) });
     }
+    // Empties `files`, so that `finally` does not close them.
     if (fingerprint(folder) === before) return files.splice(0);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

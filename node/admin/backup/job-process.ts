@@ -35,11 +35,11 @@ export interface JobRequest {
 /** The encrypted data travels separately, over pipes. */
 export type JobMessage =
   /** Sent only by the systemd service, to acknowledge the request. */
-  | { readonly kind: 'begun' }
+  | { readonly kind: 'started' }
   /** The whole backup has been written to standard output, which is now closed. */
   | { readonly kind: 'written' }
   /** The restore test has passed. */
-  | { readonly kind: 'proved'; readonly proof: RestoreTestResult }
+  | { readonly kind: 'tested'; readonly result: RestoreTestResult }
   | { readonly kind: 'problem'; readonly problem: string };
 
 interface JobProcess {
@@ -52,12 +52,12 @@ interface JobProcess {
 
 /** Removes what a restore test left behind after a power failure. For the service, systemd does this. */
 export function clearJobFolder(data: string): void {
-  if (!isPackaged()) rmSync(dataLayout(data).unpacked, { recursive: true, force: true });
+  if (!isPackaged()) rmSync(dataLayout(data).unpackedBackup, { recursive: true, force: true });
 }
 
 export interface BackupJob {
   /** Streams the encrypted backup. Finishes without an error only if the backup is complete. */
-  written(): AsyncIterable<Uint8Array>;
+  streamBackup(): AsyncIterable<Uint8Array>;
   /** Restores the backup, as fetched from the store, into a scratch folder. */
   testRestore(stored: AsyncIterable<Uint8Array>): Promise<RestoreTestResult>;
   /** Stops the process and removes the scratch folder. */
@@ -75,7 +75,7 @@ export async function startJob(request: JobRequest, signal: AbortSignal): Promis
   }
 
   return {
-    async *written() {
+    async *streamBackup() {
       yield* output;
       await nextMessage();
     },
@@ -93,16 +93,17 @@ export async function startJob(request: JobRequest, signal: AbortSignal): Promis
       await pipeline(trackErrors(), input).catch(() => {});
       if (storeError) throw storeError;
       const message = await nextMessage();
-      if (message.kind !== 'proved')
+      if (message.kind !== 'tested')
         throw new Error(`unexpected message from the backup process: ${message.kind}`);
-      return message.proof;
+      return message.result;
     },
     end,
   };
 }
 
 async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
-  const removeScratchFolder = () => rm(dataLayout(request.data).unpacked, { recursive: true, force: true });
+  const removeScratchFolder = () =>
+    rm(dataLayout(request.data).unpackedBackup, { recursive: true, force: true });
   await removeScratchFolder();
   const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
     stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
@@ -110,7 +111,10 @@ async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<Job
     signal,
   });
   const exited = new Promise((resolve) =>
-    child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
+    child.once('exit', resolve).on('error', () => {
+      // A process that failed to spawn never emits 'exit'.
+      if (child.pid === undefined) resolve(null);
+    }),
   );
   const events = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
   // Attach a listener immediately: Node discards the unread output of a child that has exited.

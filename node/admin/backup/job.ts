@@ -47,10 +47,10 @@ async function run({ request, input, output, notify }: JobChannel): Promise<void
   await notify({ kind: 'written' });
   await once(input, 'readable');
   requireFreeSpace(settings, plainBytes);
-  const { unpacked } = dataLayout(data);
+  const { unpackedBackup } = dataLayout(data);
   const stored = { source: input, privateKeys: [ephemeralKey.privateKey] };
-  const manifest = await unpackBackup(stored, unpacked, false);
-  await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
+  const manifest = await unpackBackup(stored, unpackedBackup, false);
+  await notify({ kind: 'tested', result: await verifyBackup(unpackedLayout(unpackedBackup), manifest) });
 }
 
 /** The restore test must not use up disk space that mail needs. */
@@ -63,10 +63,10 @@ function requireFreeSpace({ data, receive }: Settings, plainBytes: number): void
 }
 
 /** The unpacked files contain keys that may be erased later, so they are removed even if `web` dies. */
-async function childProcessChannel(): Promise<JobChannel> {
+async function openChildProcessChannel(): Promise<JobChannel> {
   const [request] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
-    rmSync(dataLayout(request.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(dataLayout(request.data).unpackedBackup, { recursive: true, force: true, maxRetries: 3 });
     process.exit(1);
   });
   const notify: JobChannel['notify'] = (notification) =>
@@ -75,7 +75,7 @@ async function childProcessChannel(): Promise<JobChannel> {
 }
 
 /** systemd removes the unpacked files. */
-async function systemdChannel(): Promise<JobChannel> {
+async function openSystemdChannel(): Promise<JobChannel> {
   const [messageSocket, dataSocket] = (await acceptUnitConnections(2)) as [Socket, Socket];
   messageSocket.once('end', () => process.exit(0)).once('close', () => process.exit(0));
   const request = await new Promise<unknown>((resolve) =>
@@ -83,10 +83,10 @@ async function systemdChannel(): Promise<JobChannel> {
   );
   const notify: JobChannel['notify'] = (notification) =>
     new Promise((resolve) => messageSocket.write(encodeFrame(notification), resolve));
-  await notify({ kind: 'begun' });
+  await notify({ kind: 'started' });
   return { request: request as JobRequest, input: dataSocket, output: dataSocket, notify };
 }
 
-const channel = await (isStartedBySocket() ? systemdChannel() : childProcessChannel());
+const channel = await (isStartedBySocket() ? openSystemdChannel() : openChildProcessChannel());
 await run(channel).catch((error: Error) => channel.notify({ kind: 'problem', problem: error.message }));
 process.exit(0);

@@ -56,43 +56,43 @@ export async function unpackAndVerify(
     );
   }
   const layout = unpackedLayout(folder);
-  const proof = await verifyBackup(layout, manifest);
-  return { manifest, signer, proof, isMember: existsSync(layout.clusterFile) };
+  const restoreTest = await verifyBackup(layout, manifest);
+  return { manifest, signer, proof: restoreTest, isMember: existsSync(layout.clusterFile) };
 }
 
 export async function restoreBackup(
   request: RestoreRequest,
   { layout, settingsFile, withMail }: { layout: Layout; settingsFile: string; withMail: boolean },
 ): Promise<VerifiedBackup & { readonly settings: RestoredSettings | null }> {
-  const { root, unpacked } = layout;
+  const { root, unpackedBackup } = layout;
   lockEmptyFolder(layout);
-  rmSync(unpacked, { recursive: true, force: true });
+  rmSync(unpackedBackup, { recursive: true, force: true });
   try {
-    const verified = await unpackAndVerify(request, unpacked, true);
-    const staged = unpackedLayout(unpacked);
+    const verified = await unpackAndVerify(request, unpackedBackup, true);
+    const staged = unpackedLayout(unpackedBackup);
     if (!withMail) removeMailFolders(staged);
     if (verified.isMember) await markRestored(staged);
     const record: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
-    writeDurable(staged.restored, JSON.stringify(record));
+    writeDurable(staged.restoreMarker, JSON.stringify(record));
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))
       if (entry.isDirectory()) syncFolder(join(entry.parentPath, entry.name));
-    const settings = restoreSettings(unpacked, verified.manifest, { settingsFile, data: root });
+    const settings = restoreSettings(unpackedBackup, verified.manifest, { settingsFile, data: root });
     for (const name of readdirSync(staged.root)) renameSync(join(staged.root, name), join(root, name));
     syncFolder(root);
     return { ...verified, settings };
   } finally {
-    rmSync(unpacked, { recursive: true, force: true });
+    rmSync(unpackedBackup, { recursive: true, force: true });
   }
 }
 
 /** Takes the lock of `sealgate start` and holds it until this process exits. */
-function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
+function lockEmptyFolder({ root, processLocks, unpackedBackup }: Layout): void {
   const inUseError = new BackupError(
     `Sealgate is running on the data folder ${root}. Stop it, or specify an empty folder with --data.`,
   );
   if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUseError;
   mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
-  const allowedEntries = [basename(processLocks), basename(unpacked), 'lost+found'];
+  const allowedEntries = [basename(processLocks), basename(unpackedBackup), 'lost+found'];
   const [unexpectedEntry] = readdirSync(root).filter((name) => !allowedEntries.includes(name));
   if (unexpectedEntry !== undefined) {
     throw new BackupError(

@@ -32,8 +32,8 @@ export async function restoreCheckpoints(layout: Layout, { journalInodes = {} }:
   }
 
   const translate = createTranslator(layout.trace);
-  const flow = readTextIfExists(layout.flowCounts);
-  if (flow !== null) writeDurable(layout.flowCounts, translate(flow));
+  const flowCounts = readTextIfExists(layout.flowCounts);
+  if (flowCounts !== null) writeDurable(layout.flowCounts, translate(flowCounts));
   await translateRows(layout.reportCounts, 'progress', translate);
   await translateRows(layout.traceIndex, 'tail!', translate);
   for (const index of listSubfolders(layout.traceCopyIndexes))

@@ -45,12 +45,12 @@ async function verifyLog(layout: Layout, manifest: Manifest): Promise<RestoreTes
   const ring = new ClusterKeyRing(
     readClusterFile(layout)?.founder ?? { node, publicKey: manifest.publicKey },
   );
-  const log = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.ring });
+  const log = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.lookUpKey });
   try {
     await assertLogReadable(log);
     for await (const event of log.readStream(CLUSTER_STREAM)) ring.apply([event]);
-    const { checkedTo, damage } = await log.scrub({ unhurried: false });
-    const corruption = damage ?? log.files.damage;
+    const { checkedTo, damage } = await log.scrub({ throttled: false });
+    const corruption = damage ?? log.levelStore.damage;
     if (corruption) throw new Error(corruption.reason);
     if (String(checkedTo) !== manifest.position) throw new Error(`its log ends at ${checkedTo}`);
     return await testKey(layout, log, node);

@@ -159,9 +159,9 @@ async function writeSettings(
   settings: Settings,
   addEntry: AddEntry,
 ): Promise<Pick<Manifest, 'named' | 'leftOut'>> {
-  const named: Manifest['named'] = [];
-  const leftOut: Manifest['leftOut'] = [];
-  if (settings.file === undefined) return { named, leftOut };
+  const includedFiles: Manifest['named'] = [];
+  const omittedFiles: Manifest['leftOut'] = [];
+  if (settings.file === undefined) return { named: includedFiles, leftOut: omittedFiles };
   await addEntry(ENTRY.settings, await readFile(settings.file));
   for (const { entry, path } of listPaths(settingsSchema, settings)) {
     if (entry.join('.') === 'data') continue;
@@ -170,14 +170,14 @@ async function writeSettings(
     // Under systemd, a file may be readable only by one process's user.
     const bytes = EXCLUDED_SETTINGS.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
     if (!bytes) {
-      leftOut.push({ entry: [...entry], path });
+      omittedFiles.push({ entry: [...entry], path });
       continue;
     }
-    await addEntry(ENTRY.named + named.length, bytes);
+    await addEntry(ENTRY.named + includedFiles.length, bytes);
     const inData = relative(settings.data, path);
-    named.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
+    includedFiles.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
   }
-  return { named, leftOut };
+  return { named: includedFiles, leftOut: omittedFiles };
 }
 
 /** Returns the position at which the log was copied. */
@@ -188,7 +188,7 @@ async function writeLog({ ledgerSocket }: Layout, addEntry: AddEntry): Promise<s
   try {
     await ledger.stream('copy', null, (chunk) => {
       position = chunk.position;
-      return addEntry(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
+      return addEntry(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.bytes);
     }).done;
   } catch (error) {
     throw new BackupError(`The log could not be read: ${(error as Error).message}. See sealgate status.`);

@@ -7,7 +7,7 @@
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { COMMAND_HINTS, RENAMED_COMMANDS } from './aliases.ts';
 import { type Command, UsageError } from './core/command.ts';
-import { commandHelp, fullListing, overviewHelp, topicHelp, usage } from './help.ts';
+import { commandHelp, formatUsage, fullListing, overviewHelp, topicHelp } from './help.ts';
 import { defaultCommand, loadTopic, TOPICS } from './topics.ts';
 
 interface ResolvedCommand {
@@ -95,6 +95,6 @@ export async function runCommandLine(words: readonly string[]): Promise<number> 
     return await runCommand(name, command, argv);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return fail(`${error.message}${formatHint()}`, `Usage: sealgate ${usage(name, command)}`);
+    return fail(`${error.message}${formatHint()}`, `Usage: sealgate ${formatUsage(name, command)}`);
   }
 }

@@ -14,9 +14,9 @@ const withValue = (name: string, { type }: Parameter): string =>
   type ? `${name} ${type.placeholder}` : name;
 
 /** `formerOptions` adds the former spellings as alternatives. */
-export function usage(
+export function formatUsage(
   name: string,
-  { args = {}, options = {}, either = [] }: Command,
+  { args = {}, options = {}, requiresOneOf = [] }: Command,
   formerOptions: Readonly<Record<string, string>> = {},
 ): string {
   const terms = [
@@ -39,11 +39,11 @@ export function usage(
       };
     }),
   ];
-  const alternatives = terms.filter(({ key }) => either.includes(key));
+  const alternatives = terms.filter(({ key }) => requiresOneOf.includes(key));
   const words = terms.flatMap(({ key, parameter, term }) => {
     if (key === alternatives[0]?.key)
       return `(${alternatives.map((alternative) => alternative.term).join(' | ')})`;
-    if (either.includes(key)) return [];
+    if (requiresOneOf.includes(key)) return [];
     return parameter.isRequired ? term : `[${term}]`;
   });
   return [name, ...words].join(' ');
@@ -105,7 +105,7 @@ const formatExample = (topic: string): Lines => ['', 'Example:', `  sealgate ${T
 export function commandHelp(name: string, command: Command): string {
   const [topic = ''] = name.split(' ');
   return joinLines(
-    `Usage: ${wrap(`sealgate ${usage(name, command)}`, 'Usage: '.length)}`,
+    `Usage: ${wrap(`sealgate ${formatUsage(name, command)}`, 'Usage: '.length)}`,
     '',
     wrap(describeCommand(command)),
     formatSection('Options', describeOptions(command.options)),
@@ -125,7 +125,7 @@ export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>)
   const fallback = commands.get(name);
   if (fallback && commands.size === 1) return commandHelp(name, fallback);
   const rows = [...commands].map(([key, { args, summary }]): [string, string] => [
-    usage(key.slice(topic.length + 1) || '(none)', { summary, args }),
+    formatUsage(key.slice(topic.length + 1) || '(none)', { summary, args }),
     key === name && key !== topic ? `${summary} (default)` : summary,
   ]);
   return joinLines(
@@ -144,7 +144,7 @@ export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>)
 export async function fullListing(): Promise<string> {
   const commands = await loadAllCommands();
   const formatEntry = (name: string, current: string, text: string): Lines => [
-    `sealgate ${usage(name, commands.get(current) as Command, FORMER_OPTIONS[current])}`,
+    `sealgate ${formatUsage(name, commands.get(current) as Command, FORMER_OPTIONS[current])}`,
     `    ${text}`,
   ];
   return joinLines(

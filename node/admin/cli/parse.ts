@@ -38,7 +38,7 @@ export function suggestName(word: string, names: Iterable<string>): string {
 }
 
 export function parseArguments(name: string, command: Command, argv: readonly string[]): ParsedArguments {
-  const { args = {}, options = {}, either = [] } = command;
+  const { args = {}, options = {}, requiresOneOf = [] } = command;
   const raw: Record<string, RawValue> = {};
   const parser = createParser().allowExcessArguments();
   for (const [key, { type, short }] of Object.entries<Parameter>({ ...GLOBAL_OPTIONS, ...options })) {
@@ -85,7 +85,7 @@ export function parseArguments(name: string, command: Command, argv: readonly st
   const isProvided = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
   const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isProvided(value));
   if (missing) throw new UsageError(`${missing.label} is required`);
-  const alternatives = parameters.filter(({ key }) => either.includes(key));
+  const alternatives = parameters.filter(({ key }) => requiresOneOf.includes(key));
   if (alternatives.length > 0 && !alternatives.some(({ value }) => isProvided(value)))
     throw new UsageError(`${alternatives.map(({ label }) => label).join(' or ')} is required`);
 

@@ -32,8 +32,8 @@ export async function runCommand(name: string, command: Command, argv: readonly 
       throw new UsageError(
         '--at is not supported: this command makes a change, or shows data that is not in the event log',
       );
-    const past = globals.at === undefined ? null : moment.parse(globals.at, '--at');
-    const at = past && formatMoment(past);
+    const pointInTime = globals.at === undefined ? null : moment.parse(globals.at, '--at');
+    const at = pointInTime && formatMoment(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
     const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat));

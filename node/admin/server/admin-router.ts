@@ -67,7 +67,7 @@ import { tokensRouter } from '#node/admin/server/rest/tokens-router.ts';
 import type {} from './services.ts'; // Declares `ctx.services` for programs that import only this file.
 
 /** The keys are the released API names. `people` are internal users, and `residentKeys` are HSM keys. */
-const topics = {
+const featureRouters = {
   session: sessionRouter,
   signIn: signInRouter,
   status: statusRouter,
@@ -131,7 +131,7 @@ const topics = {
   webmail: webmailRouter,
 };
 
-export const adminRouter = router(withSettingProcedures(topics));
+export const adminRouter = router(withSettingProcedures(featureRouters));
 
 export const ADMIN_PROCEDURES: readonly Procedure[] = listProcedures(adminRouter);
 export const ACCESS_RULES = new AccessRules(ADMIN_PROCEDURES);

@@ -5,12 +5,12 @@ import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { securityHeaders, styleNonce } from '#node/platform/http/security-headers.ts';
 
-const START_PAGE = 'index.html';
-const MANUAL_START = '/manual/contents.html';
+const INDEX_PAGE = 'index.html';
+const MANUAL_INDEX = '/manual/contents.html';
 const NONCE_PLACEHOLDER = '__STYLE_NONCE__';
-const YEAR_SECONDS = 365 * 86_400; // Files under assets/ have a content hash in their name.
+const YEAR_SECONDS = 365 * 24 * 60 * 60; // Files under assets/ have a content hash in their name.
 
-const NOT_BUILT = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
+const NOT_BUILT_MESSAGE = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
 
 /** Whether this may be a client-side route. A path with an extension is a missing file, unless it ends in an address or a domain. */
 function isPagePath(url: string): boolean {
@@ -25,11 +25,11 @@ export async function serveAdminUi(
   root: string,
   { tls, hasFrames }: { readonly tls: boolean; readonly hasFrames: boolean },
 ): Promise<void> {
-  const startPage = join(root, START_PAGE);
-  const html = existsSync(startPage) ? readFileSync(startPage, 'utf8') : null;
+  const indexPath = join(root, INDEX_PAGE);
+  const html = existsSync(indexPath) ? readFileSync(indexPath, 'utf8') : null;
 
-  const sendStartPage = (reply: FastifyReply): FastifyReply => {
-    if (html === null) return reply.code(503).type('text/plain').send(NOT_BUILT);
+  const sendIndexPage = (reply: FastifyReply): FastifyReply => {
+    if (html === null) return reply.code(503).type('text/plain').send(NOT_BUILT_MESSAGE);
     const nonce = styleNonce();
     return reply
       .headers(securityHeaders(tls, nonce, hasFrames))
@@ -44,7 +44,7 @@ export async function serveAdminUi(
       index: false,
       wildcard: false, // One route per file, so a request path is never turned into a file name.
       preCompressed: true,
-      allowedPath: (path) => !path.endsWith(`/${START_PAGE}`),
+      allowedPath: (path) => !path.endsWith(`/${INDEX_PAGE}`),
       setHeaders: (reply, path) => {
         const isImmutable = path.includes('/assets/');
         reply.header(
@@ -55,11 +55,11 @@ export async function serveAdminUi(
       cacheControl: false,
     });
   }
-  app.get('/', (_request, reply) => sendStartPage(reply));
+  app.get('/', (_request, reply) => sendIndexPage(reply));
   for (const path of ['/manual', '/manual/'])
-    app.get(path, (_request, reply) => reply.redirect(MANUAL_START));
+    app.get(path, (_request, reply) => reply.redirect(MANUAL_INDEX));
   app.setNotFoundHandler((request, reply) => {
-    if (request.method === 'GET' && isPagePath(request.url)) return sendStartPage(reply);
+    if (request.method === 'GET' && isPagePath(request.url)) return sendIndexPage(reply);
     return reply.code(404).type('text/plain').send('not found\n');
   });
 }

@@ -103,16 +103,16 @@ function createGatewayGauges(registry: Registry): (status: GatewayStatus | null,
   const writable = gauge('log_writable', 'Whether changes can be recorded');
   const notice = gauge('log_notice', 'Whether the event log has a notice for operators');
   const spool = gauge('spool_mails', 'Messages accepted and not yet processed', ['state']);
-  const facts = gauge('outbox_facts', 'Events waiting for the event log to become writable');
+  const pendingEvents = gauge('outbox_facts', 'Events waiting for the event log to become writable');
   const free = gauge('spool_free_bytes', 'Free space of the spool');
   const queue = gauge('queue_mails', 'Messages queued for the next hop', ['state']);
   const copies = gauge('spool_copies', 'Second copies of accepted messages in the cluster', ['state']);
   const age = gauge('queue_oldest_seconds', 'Age of the oldest message in the queue');
   const signIns = gauge('sign_ins', 'Sign-ins to the admin UI since the process started', ['outcome']);
   const openSessions = gauge('sessions', 'Open sessions of operators');
-  const recordCluster = clusterGauges(gauge);
-  const recordWebmail = webmailGauges(gauge);
-  const recordAlerts = alertGauges(gauge);
+  const recordCluster = createClusterGauges(gauge);
+  const recordWebmail = createWebmailGauges(gauge);
+  const recordAlerts = createAlertGauges(gauge);
   return (status, signIn) => {
     recordAlerts(status);
     recordCluster(status?.cluster ?? null);
@@ -135,7 +135,7 @@ function createGatewayGauges(registry: Registry): (status: GatewayStatus | null,
     }
     const blocked = status.line.waits.reduce((sum, { mails }) => sum + mails, 0);
     spool.set({ state: 'blocked' }, blocked);
-    facts.set(status.line.facts);
+    pendingEvents.set(status.line.facts);
     free.set(status.spool.freeBytes);
     queue.set({ state: 'fresh' }, status.queue.waiting - status.queue.deferred);
     queue.set({ state: 'deferred' }, status.queue.deferred);
@@ -144,7 +144,7 @@ function createGatewayGauges(registry: Registry): (status: GatewayStatus | null,
 }
 
 /** Gauges for active alerts, expiry times and the latest backup. */
-function alertGauges(gauge: CreateGauge): (status: GatewayStatus | null) => void {
+function createAlertGauges(gauge: CreateGauge): (status: GatewayStatus | null) => void {
   const alertGauge = gauge('alarms', 'Alerts that are currently active, including new ones', [
     'code',
     'severity',
@@ -169,7 +169,7 @@ function alertGauges(gauge: CreateGauge): (status: GatewayStatus | null) => void
 }
 
 /** Populated only while the gateway knows a webmail server. */
-function webmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webmail']) => void {
+function createWebmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webmail']) => void {
   const up = gauge('webmail_server_up', 'Whether a webmail server responds and accepts mail', ['server']);
   const free = gauge('webmail_free_bytes', 'Free space of a webmail server', ['server']);
   const items = gauge('webmail_items', 'Messages, drafts and replies on a webmail server', ['server']);
@@ -189,7 +189,7 @@ function webmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webmail']) 
 }
 
 /** Populated only while this gateway is a cluster member. */
-function clusterGauges(gauge: CreateGauge): (cluster: ClusterSummary | null) => void {
+function createClusterGauges(gauge: CreateGauge): (cluster: ClusterSummary | null) => void {
   const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
   const generation = gauge('cluster_generation', 'Generation of the cluster');
   const up = gauge('cluster_member_up', 'Whether a cluster member is up', ['member', 'role']);

@@ -21,7 +21,7 @@ import {
 import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { findErasedPlaceholder, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { findErasedPlaceholder, resumeErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -31,7 +31,7 @@ import type { ServerDeps } from './services.ts';
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
 const FREQUENT_JOB = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
 
-export function adminJobs(
+export function createAdminJobs(
   deps: ServerDeps,
   upgrades: Pick<Upgrades, 'poll'>,
   tls: ServerCertificates,
@@ -70,7 +70,7 @@ export function adminJobs(
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
       detached: true,
-      run: () => finishErasures({ ...deps, authority }, isLeaderFor('erasures')),
+      run: () => resumeErasures({ ...deps, authority }, isLeaderFor('erasures')),
     },
     {
       name: 'erase addresses from local files',

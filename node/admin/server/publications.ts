@@ -6,7 +6,7 @@
 import { fastify } from 'fastify';
 import type { ChallengePort } from '#node/partners/key-server/lookup/port.ts';
 import { serveChallenges } from '#node/partners/key-server/serve-challenges.ts';
-import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
+import { type PublicationFinder, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
@@ -17,7 +17,7 @@ const CONNECTIONS_MAX = 200;
 /** Starts the server on the dedicated port. Returns null if none is configured. */
 export async function startPublicServer(
   { settings, log }: Pick<ProcessContext, 'settings' | 'log'>,
-  find: Publications,
+  publications: PublicationFinder,
   challenges: ChallengePort,
 ): Promise<{ stop(): Promise<void> } | null> {
   const { crl } = settings.web;
@@ -34,7 +34,7 @@ export async function startPublicServer(
     const value = await challenges.keyAuthorization({ token });
     return value === null ? { kind: 'nothing' } : { kind: 'found', value };
   });
-  servePublications(app, '/*', find);
+  servePublications(app, '/*', publications);
   const url = await app.listen({ host: crl.address, port: crl.port });
   log.info({ url }, 'revocation lists');
   return { stop: () => app.close() };

@@ -167,7 +167,7 @@ export interface ServerDeps extends ServiceDeps {
   readonly queryGateways: QueryGateways;
   readonly localReports: LocalReports;
   readonly queue: Omit<QueueService, keyof DigestService>;
-  readonly readings: ReturnType<typeof createReadScheduler>;
+  readonly readScheduler: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;
   readonly retention: Retention;
 }
@@ -252,7 +252,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
   };
   const status = statusService(deps, alertSources);
   const upgradeManager = createUpgrades(deps, status, createInstaller(process.env.SEALGATE_UPGRADE_SOCKET));
-  const settingsEntries = settingsService(deps, applier, sharedSettings);
+  const settingsApi = settingsService(deps, applier, sharedSettings);
   const drill = createFailoverDrill(deps, status, tls.service.list);
   const checklist = createGoLiveChecklist({
     ...deps,
@@ -264,7 +264,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
   const webmail = webmailService({ ...deps, traces: trace });
   const services = {
     status,
-    alarms: createAlertsService(deps),
+    alerts: createAlertsService(deps),
     checklist: checklist.service,
     reports: reportsService(deps),
     certificates: certificatesService({
@@ -281,11 +281,11 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     authorities: authoritiesService({ ...deps, authority }),
     issuance: issuanceService(deps),
     issuers: issuersService({ ...deps, directory: directoryCache }),
-    people: users,
+    users,
     externalUsers: externalUsersService(deps),
     directory: directoryService({ ...deps, directoryCache }),
     directories: directoriesService(deps),
-    deputies: delegatesService(deps),
+    delegates: delegatesService(deps),
     erasure: erasureService({ ...deps, authority }),
     logExport: createLogExportService(ledger, nowMs),
     checkpointStamps: createCheckpointStampsService(deps),
@@ -303,7 +303,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     discovery: discoveryService({ ...deps, authority }),
     sms: smsService({ ...deps, directory: directoryCache }),
     phoneNumbers: phoneNumbersService({ ...deps, directory: directoryCache }),
-    residentKeys: hsmKeysService(deps),
+    hsmKeys: hsmKeysService(deps),
     timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),
     system: systemService(deps, status, connectApplianceDaemon()),
@@ -313,10 +313,10 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     dkim,
     connectionRules: createConnectionRulesService(deps),
     signIn: createSignInService(withoutWaitingSessions(deps), operators),
-    settings: settingsEntries,
+    settings: settingsApi,
     logSettings: logSettingsService(deps),
-    builtInWebmail: builtInWebmailService(deps, settingsEntries),
-    serviceAddress: serviceAddressService(deps, settingsEntries),
+    builtInWebmail: builtInWebmailService(deps, settingsApi),
+    serviceAddress: serviceAddressService(deps, settingsApi),
     setup: setupService({
       ...deps,
       applier,
@@ -349,7 +349,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     trace,
     checklist,
     drill,
-    upgrading: upgradeManager,
+    upgradeManager,
     tls,
     sharedSettings,
     rootJobs: [publicRoots.job, tlsRoots.job],

@@ -23,7 +23,7 @@ import { createRetention } from '#node/admin/features/system/retention/retention
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { createLocalErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createClusterClient } from '#node/cluster/administration/client.ts';
@@ -36,7 +36,7 @@ import {
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { createPublishedCas } from '#node/partners/key-server/backend/published-authorities.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
-import { findPublication, type Publications } from '#node/partners/key-server/serve-publications.ts';
+import { findPublication, type PublicationFinder } from '#node/partners/key-server/serve-publications.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { createValidateClient } from '#node/pki/revocation/client.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
@@ -54,7 +54,7 @@ import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { ACCESS_RULES } from './admin-router.ts';
 import { withDowngradeGuard } from './api/downgrade-guard.ts';
-import { adminJobs } from './jobs.ts';
+import { createAdminJobs } from './jobs.ts';
 import { startPublicServer } from './publications.ts';
 import { createServices } from './services.ts';
 import { startWebServer } from './web-server.ts';
@@ -68,7 +68,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
   const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
-  const others = shutdown.add(createPeerProxyClient(layout));
+  const peerProxy = shutdown.add(createPeerProxyClient(layout));
   const keys = shutdown.add(createKeysClient(layout));
   const fetch = shutdown.add(createFetchClient(layout));
   const validate = shutdown.add(createValidateClient(layout));
@@ -105,28 +105,35 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   );
   const localReports = createLocalReports(tally, (address) => models.users.findOrganisation(address));
   const gateways = shutdown.add(createOtherGateways(cluster));
-  const queryGateways = createGatewayQuerier(traces, others, gateways);
+  const queryGateways = createGatewayQuerier(traces, peerProxy, gateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
-  const queue = createClusterQueue(localQueue, gateways, others.waiting);
-  const mailDeps = { ...deps, gateways, others };
+  const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
+  const mailDeps = { ...deps, gateways, peerProxy };
   const alertMonitor = createAlertMonitor({
     ...mailDeps,
     fetch,
-    isLeader: () => isAlertLeader(cluster, others),
+    isLeader: () => isAlertLeader(cluster, peerProxy),
   });
   const backups = new BackupRunner(deps);
-  const address = createAddressMonitor({ ...mailDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
-  const baseDeps = { ...deps, fetch, readings: createReadScheduler(), alertMonitor, backups, address };
+  const addressMonitor = createAddressMonitor({ ...mailDeps, socket: process.env.SEALGATE_ADDRESS_SOCKET });
+  const baseDeps = {
+    ...deps,
+    fetch,
+    readScheduler: createReadScheduler(),
+    alertMonitor,
+    backups,
+    address: addressMonitor,
+  };
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
-  const codes = createCodeClaims({ ...deps, cluster, others }, openLocalStore(layout, 'used-codes', log));
+  const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
   const removalDeps = { ...deps, traces, alertMonitor, removalLock: new Lock() };
   const serverDeps = {
     ...baseDeps,
     outbox,
     codes,
     cluster,
-    others,
+    others: peerProxy,
     gateways,
     validate,
     journal,
@@ -143,19 +150,19 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     trace,
     checklist,
     drill,
-    upgrading: upgradeManager,
+    upgradeManager,
     tls,
     sharedSettings,
     rootJobs,
     forOrganisation,
   } = shutdown.add(createServices(serverDeps, ACCESS_RULES));
-  const servePeerRequest = peerRequestTable([
+  const servePeerRequest = createPeerRequestDispatcher([
     ...services.system.peerHandlers,
     ...upgradeManager.peerHandlers,
     ...tls.peerHandlers,
     ...codes.peerHandlers,
     ...sharedSettings.peerHandlers,
-    ...address.peerHandlers,
+    ...addressMonitor.peerHandlers,
     ...drill.peerHandlers,
     ...checklist.peerHandlers,
     ...reportHandlers(localReports),
@@ -165,7 +172,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   ]);
   shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
   const getPublishedCas = createPublishedCas(models, nowMs);
-  const publications: Publications = (path) => findPublication(getPublishedCas().authorities, path);
+  const publications: PublicationFinder = (path) => findPublication(getPublishedCas().authorities, path);
   const crlServer = await startPublicServer(context, publications, tls);
   const lookups = { ...createPublicKeysBackend(models, nowMs), keyAuthorization: tls.keyAuthorization };
   const publicKeyServer = settings.publish ? await servePublicKeys(layout, lookups, log) : null;
@@ -195,9 +202,9 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const jobs = startJobs(log, [
     alerts,
     ...sharedSettings.jobs,
-    ...address.jobs,
+    ...addressMonitor.jobs,
     ...rootJobs,
-    ...adminJobs(serverDeps, upgradeManager, tls),
+    ...createAdminJobs(serverDeps, upgradeManager, tls),
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return { url: server.url, deps: serverDeps, services, stop: () => shutdown.stop() };

@@ -32,7 +32,7 @@ import {
 import { createSecurityLog, type SecurityLog } from '#node/admin/server/api/security-log.ts';
 import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
-import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
+import { type PublicationFinder, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
@@ -60,7 +60,7 @@ export interface WebDeps {
   /** For the metrics. */
   readonly flow: Pick<FlowTally, 'totals'>;
   readonly signIn: SessionDeps;
-  readonly publications: Publications;
+  readonly publications: PublicationFinder;
   /** The folder of the built admin UI; defaults to the one in this tree. */
   readonly uiRoot?: string | undefined;
   /** The services for one organisation's operators. */
@@ -329,6 +329,7 @@ function createSocketAuth(signIn: SignIn): RequestAuth {
       // RFC 7617 §2: the first colon ends the name.
       const [, name = '', password = ''] =
         /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];
+      // The header holds the ID of this CLI invocation and the 2FA code.
       const [run, code] = codeHeader?.toString().split(' ') ?? [];
       return signIn.authenticateCommandLine(name, password, run && code ? { run, code } : null);
     },

@@ -52,7 +52,7 @@ export function createClusterClient(socketPath: string, waitMs: number = LEDGER_
     },
     claimSpool: (node, epoch) => call('cluster.claimSpool', { node, epoch }),
     renewSpool: (epoch) => call('cluster.renewSpool', { epoch }),
-    isLeader: (job) => call('cluster.leads', { job }),
+    isLeader: (job) => call('cluster.isLeader', { job }),
     formCluster: (meta) => call('cluster.form', { meta }),
     createToken: (role, meta) => call('cluster.token', { role, meta }),
     admit: (request) => call('cluster.admit', request),

@@ -1,4 +1,4 @@
-/** Why a membership operation failed. The error's `message` tells the operator what to do. */
+/** Why a membership operation failed (`engine` is etcd). The error's `message` tells the operator what to do. */
 import catalogue from '#locales/en/admin/cluster-errors.json' with { type: 'json' };
 
 export type ClusterErrorCode =

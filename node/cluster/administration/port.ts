@@ -1,7 +1,6 @@
 /**
  * Cluster administration for operators and joining gateways. It is served by the `ledger` process, the only one with
  * etcd administrator credentials on a voter. Calls reject with ClusterError, whose code is sent as the IpcError code.
- * In field names, `engine` means etcd.
  */
 
 import type { LocalLog } from '#consensus/local-log.ts';
@@ -44,9 +43,9 @@ export interface EtcdStorage {
 }
 
 export interface ClusterDetails {
-  readonly engine: readonly EtcdMember[];
+  readonly etcdMembers: readonly EtcdMember[];
   /** Storage usage. Null on a non-voting gateway, and while etcd does not respond. */
-  readonly room: EtcdStorage | null;
+  readonly storage: EtcdStorage | null;
   /** The location of an external etcd; empty if etcd runs on the gateways. */
   readonly external: string;
   /** Current problems. */
@@ -54,7 +53,7 @@ export interface ClusterDetails {
   /** Recommendations, such as to upgrade from a version with known faults. */
   readonly advice: readonly string[];
   /** Why the local etcd keeps exiting; empty if it is stable or none runs here. */
-  readonly engineFault: string;
+  readonly etcdFault: string;
   /** Long-running steps in progress, one sentence each. */
   readonly progress: readonly string[];
   /** The step in progress that will complete the set of voters; empty if there is none. */
@@ -62,21 +61,21 @@ export interface ClusterDetails {
   /** In a pair: etcd still has the member of the gateway that no longer votes. */
   readonly hasFormerVoter: boolean;
   /** A new generation was requested here and can still be cancelled. */
-  readonly mayCallOff: boolean;
+  readonly canCancelRecovery: boolean;
 }
 
 /** The details of a gateway that uses no etcd and has nothing to report. */
 export const EMPTY_CLUSTER_DETAILS: ClusterDetails = {
-  engine: [],
+  etcdMembers: [],
   external: '',
-  room: null,
+  storage: null,
   warnings: [],
   advice: [],
-  engineFault: '',
+  etcdFault: '',
   progress: [],
   settling: '',
   hasFormerVoter: false,
-  mayCallOff: false,
+  canCancelRecovery: false,
 };
 
 export interface RemoveRequest {

@@ -96,7 +96,7 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
     } else journal.dataKeys.set(entry.owner, entry);
   }
 
-  /** The distance counts in both directions, so that setting the clock back does not extend the limit for long. */
+  /** Uses the absolute time difference, so that setting the clock back does not extend the limit for long. */
   const isWithinLimits = (): boolean =>
     limitMs !== 'off' &&
     contactMs !== null &&

@@ -199,7 +199,7 @@ function clusterCalls(cluster: ClusterPort, administration: ClusterAdministratio
     'cluster.view': () => cluster.view(),
     'cluster.claimSpool': ({ node, epoch }) => cluster.claimSpool(node, epoch),
     'cluster.renewSpool': ({ epoch }) => cluster.renewSpool(epoch),
-    'cluster.leads': ({ job }) => cluster.isLeader(job),
+    'cluster.isLeader': ({ job }) => cluster.isLeader(job),
     'cluster.form': ({ meta }) => administration.formCluster(meta),
     'cluster.token': ({ role, meta }) => administration.createToken(role, meta),
     'cluster.admit': (request) => administration.admit(request),

@@ -153,7 +153,7 @@ function scheduleScrubs(events: LocalLog, log: Log): { stop(): void } {
   };
   const run = async (): Promise<void> => {
     try {
-      const { checkedTo, damage, repaired } = await events.scrub({ unhurried: true });
+      const { checkedTo, damage, repaired } = await events.scrub({ throttled: true });
       if (repaired) log.warn({ notice: repaired }, 'event log: repaired by the scrub');
       if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, no damage found');
     } catch (error) {

@@ -115,13 +115,13 @@ export const joinRefusalSchema = z.object({ refusal: z.enum(JOIN_REFUSALS), deta
 
 export function encodeCertificates(certificates: DerByCertificateName): z.infer<typeof certificatesSchema> {
   return Object.fromEntries(
-    Object.entries(certificates).map(([part, der]) => [part, Buffer.from(der).toString('base64url')]),
+    Object.entries(certificates).map(([name, der]) => [name, Buffer.from(der).toString('base64url')]),
   );
 }
 
 export function decodeCertificates(certificates: z.infer<typeof certificatesSchema>): DerByCertificateName {
   return Object.fromEntries(
-    Object.entries(certificates).map(([part, text]) => [part, Buffer.from(text ?? '', 'base64url')]),
+    Object.entries(certificates).map(([name, text]) => [name, Buffer.from(text ?? '', 'base64url')]),
   );
 }
 

@@ -14,7 +14,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
-  behindFlagPath,
+  catchingUpFlagPath,
   fileSize,
   fileSizes,
   isExpired,
@@ -63,7 +63,7 @@ interface Replication {
 
 interface Target {
   readonly node: string;
-  /** The files that it may lack in part. */
+  /** The files of which its copy may be incomplete. */
   readonly pending: Set<string>;
   /** The sizes of its files; null if they must be requested. */
   sizes: Record<string, number> | null;
@@ -83,9 +83,9 @@ export function replicateConversations({
   const received = new Set<string>();
   /** The listing to catch up with, by gateway. Under load its latest one would always be ahead. */
   const awaitedListings = new Map<string, Listing>();
-  let takeoverEndsMs = -Infinity;
+  let takeoverFlagUntilMs = -Infinity;
   let isBehind = true;
-  writeFileSync(behindFlagPath(folder), '', { mode: FILE_MODE });
+  writeFileSync(catchingUpFlagPath(folder), '', { mode: FILE_MODE });
 
   function enqueue(names: readonly string[]): void {
     for (const node of gateways() ?? []) {
@@ -202,14 +202,14 @@ export function replicateConversations({
     if (nodes === null) return;
     const listings = await Promise.all(nodes.map(getListingIfComplete));
     if (listings.includes(null) && !listings.some((listing) => listing?.isBehind === false)) return;
-    rmSync(behindFlagPath(folder), { force: true });
+    rmSync(catchingUpFlagPath(folder), { force: true });
     isBehind = false;
   }
 
   function flagTakeover(): void {
     const path = takeoverFlagPath(folder);
-    if (awaitsTakeover()) takeoverEndsMs = performance.now() + ADOPTION_GRACE_MS;
-    if (performance.now() > takeoverEndsMs) rmSync(path, { force: true });
+    if (awaitsTakeover()) takeoverFlagUntilMs = performance.now() + ADOPTION_GRACE_MS;
+    if (performance.now() > takeoverFlagUntilMs) rmSync(path, { force: true });
     else if (!existsSync(path)) writeFileSync(path, '', { mode: FILE_MODE });
   }
 

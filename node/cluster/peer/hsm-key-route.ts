@@ -15,7 +15,7 @@ import {
   type HsmResult,
   operationTimeoutMs,
 } from '#node/pki/keys/forwarding-port.ts';
-import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KEY_IN_NO_TOKEN_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
@@ -38,7 +38,7 @@ export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Closabl
           const bytes = await readWholeBody(body, BODY_BYTES_MAX);
           const operation = bytes && (decodeFrame(bytes) as HsmOperation | null); // `keys` validates it.
           if (!operation) return { status: 400 };
-          const response = await keys.call('operateFor', { gateway: from, operation });
+          const response = await keys.call('performForGateway', { gateway: from, operation });
           return { status: 200, body: encodeFrame({ answer: response }) };
         } catch (error) {
           const { code, message } = error as Error & { readonly code?: string };
@@ -92,7 +92,7 @@ export async function requestHsmOperation(
       reasons.push(`${node}: ${(error as Error).message}`);
     }
   }
-  const detail = reasons.length === 0 ? IN_NO_TOKEN : reasons.join('; ');
+  const detail = reasons.length === 0 ? KEY_IN_NO_TOKEN_MESSAGE : reasons.join('; ');
   throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${detail}`);
 }
 

@@ -19,12 +19,12 @@ export const PEER_QUERY_TIMEOUT_MS = 3000;
 /** An action is recorded before it runs, which needs a majority. */
 export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
-/** The calls that local processes make to `peer` to reach other gateways. `question` is the query, as JSON. */
+/** The calls that local processes make to `peer` to reach other gateways. Queries are passed as JSON. */
 export interface PeerProxyPort extends ForwardingPort {
   /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
-  trace(request: { node: string; question: string; withinMs?: number | undefined }): string | null;
+  trace(request: { node: string; query: string; timeoutMs?: number | undefined }): string | null;
   /** Like `trace`, for queue queries and all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
-  waiting(request: { node: string; question: string; withinMs: number }): string | null;
+  adminRequest(request: { node: string; query: string; timeoutMs: number }): string | null;
   /** Returns null if the gateway, which may be this one, does not respond. */
   drain(request: { node: string }): DrainState | null;
   /** Returns the gateway's messages that have no copy, or null if it does not respond. */
@@ -38,7 +38,7 @@ const MARGIN_MS = 500; // In case `peer` itself is down.
 export interface PeerProxyClient {
   /** `timeoutMs` overrides PEER_QUERY_TIMEOUT_MS. */
   trace(node: string, query: string, timeoutMs?: number): Promise<string | null>;
-  waiting(node: string, query: string, timeoutMs: number): Promise<string | null>;
+  adminRequest(node: string, query: string, timeoutMs: number): Promise<string | null>;
   drain(node: string): Promise<DrainState | null>;
   uncopied(node: string): Promise<Uncopied | null>;
   probes(): Promise<readonly Probe[] | null>;
@@ -57,9 +57,9 @@ export function createPeerProxyClient(layout: Layout): PeerProxyClient {
       timeoutMs + MARGIN_MS,
     );
   return {
-    trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
-      call('trace', { node, question: query, withinMs }, withinMs),
-    waiting: (node, query, withinMs) => call('waiting', { node, question: query, withinMs }, withinMs),
+    trace: (node, query, timeoutMs = PEER_QUERY_TIMEOUT_MS) =>
+      call('trace', { node, query, timeoutMs }, timeoutMs),
+    adminRequest: (node, query, timeoutMs) => call('adminRequest', { node, query, timeoutMs }, timeoutMs),
     drain: (node) => call('drain', { node }, PEER_QUERY_TIMEOUT_MS),
     uncopied: (node) => call('uncopied', { node }, UNCOPIED_TIMEOUT_MS),
     probes: () => call('probes', null, 0),

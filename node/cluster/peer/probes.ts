@@ -31,7 +31,7 @@ type Report = z.infer<typeof reportSchema>;
 
 export interface Probe {
   readonly node: string;
-  readonly responds: boolean;
+  readonly isResponsive: boolean;
   /** How far its clock is ahead of ours; null if unknown. */
   readonly clockOffsetMs: number | null;
   /** Null if it does not respond, or runs an earlier version. */
@@ -65,7 +65,7 @@ export function createGatewayProbes(
       readings.set(node, { remoteMs, elapsedMs: sentMs + roundTripMs / 2 });
     const report =
       reportSchema.safeParse(parseJsonOrNull(response?.body.toString('utf8') ?? '')).data ?? null;
-    return { node, responds: response !== null, clockOffsetMs: clockOffset(node), report };
+    return { node, isResponsive: response !== null, clockOffsetMs: clockOffset(node), report };
   }
 
   let published = { atMs: 0, offsetsMs: [] as number[] };

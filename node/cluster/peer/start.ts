@@ -29,7 +29,7 @@ import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-r
 import { generationRoutes, joinRoute } from './membership-routes.ts';
 import type { PeerProxyPort } from './peer-proxy-client.ts';
 import { createGatewayProbes } from './probes.ts';
-import { queueQueryRoute, requestQueueQuery, requestTrace, traceRoute } from './web-routes.ts';
+import { adminRequestRoute, sendAdminRequest, sendTraceQuery, traceRoute } from './web-routes.ts';
 
 const CERTIFICATE_POLL_MS = 2000; // The same interval at which `ledger` checks whether the certificates need renewal.
 const STOP_GRACE_MS = 1000; // For the requests in progress. A gateway that responds at all does so sooner.
@@ -53,7 +53,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   );
   const probes = createGatewayProbes({ settings, layout, log }, client, currentView);
   const isUnresponsive = (node: string): boolean =>
-    probes.latest().some((probe) => probe.node === node && !probe.responds);
+    probes.latest().some((probe) => probe.node === node && !probe.isResponsive);
   const shadow = shutdown.add(
     await startShadow({ settings, layout, log, cluster, ledger, client, isUnresponsive }),
   );
@@ -70,16 +70,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     }),
   );
   const traceQueries = shutdown.add(traceRoute(layout));
-  const queueQueries = shutdown.add(queueQueryRoute(layout));
+  const adminRequests = shutdown.add(adminRequestRoute(layout));
   const hsmKeys = shutdown.add(hsmKeyRoute(layout));
   const proxyServer = await startIpcServer<PeerProxyPort>(layout.peerRequestSocket, {
     calls: {
-      trace: (request) => requestTrace(client, request),
-      waiting: (request) => requestQueueQuery(client, request),
+      trace: (request) => sendTraceQuery(client, request),
+      adminRequest: (request) => sendAdminRequest(client, request),
       drain: ({ node }) => requestDrain(client, node),
       uncopied: ({ node }) => fetchUncopied(client, node),
       probes: async () => probes.latest(),
-      residentKey: (request) => requestHsmOperation(client, candidateGateways(currentView()), request),
+      forwardHsmOperation: (request) =>
+        requestHsmOperation(client, candidateGateways(currentView()), request),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
@@ -95,7 +96,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       joinRoute(cluster, settings.spool.shadow, log),
       copies.route,
       traceQueries.route,
-      queueQueries.route,
+      adminRequests.route,
       hsmKeys.route,
       probes.route,
       ...conversations.routes,

@@ -1,7 +1,7 @@
 /**
  * Queries between the `web` processes of two gateways. `peer` forwards `GET trace?q=<query>` to the local `web` process,
  * which has the index, and `POST waiting`, with which it lists queued messages and performs operator actions on them. In
- * the other direction, `web` calls `requestTrace` and `requestQueueQuery`.
+ * the other direction, `web` calls `sendTraceQuery` and `sendAdminRequest`.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -18,12 +18,12 @@ const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 /** The calls with which `peer` forwards the requests of other gateways to `web`, which validates them. */
 export interface WebPort {
   /** A trace query and its response, both as JSON. */
-  answer(request: { question: string }): string;
-  /** A query or an action on queued messages. */
-  waiting(request: { question: unknown }): unknown;
+  trace(request: { query: string }): string;
+  /** Any other request between admin servers, such as a query or an action on queued messages. */
+  adminRequest(request: { query: unknown }): unknown;
 }
 
-export function queueQueryRoute(layout: Layout): ClosableRoute {
+export function adminRequestRoute(layout: Layout): ClosableRoute {
   const web = createIpcClient<WebPort>(layout.traceSocket);
   return {
     route: {
@@ -33,7 +33,7 @@ export function queueQueryRoute(layout: Layout): ClosableRoute {
         const query = await readJsonRequestBody(body, REQUEST_BYTES_MAX);
         if (query === null) return { status: 400 };
         try {
-          return jsonReply(await web.call('waiting', { question: query }));
+          return jsonReply(await web.call('adminRequest', { query }));
         } catch {
           return { status: 503 }; // `web` is starting, or does not understand a newer version's query.
         }
@@ -43,12 +43,12 @@ export function queueQueryRoute(layout: Layout): ClosableRoute {
   };
 }
 
-export function requestQueueQuery(
+export function sendAdminRequest(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs }: Request<PeerProxyPort['waiting']>,
+  { node, query, timeoutMs }: Request<PeerProxyPort['adminRequest']>,
 ): Promise<string | null> {
   const body = Buffer.from(query);
-  return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs: withinMs });
+  return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs });
 }
 
 export function traceRoute(layout: Layout): ClosableRoute {
@@ -61,7 +61,7 @@ export function traceRoute(layout: Layout): ClosableRoute {
         const request = query.get('q') ?? '';
         if (request === '' || request.length > QUERY_CHARS_MAX) return { status: 400 };
         try {
-          const response = await web.call('answer', { question: request });
+          const response = await web.call('trace', { query: request });
           const headers = { 'content-type': 'application/json' };
           return { status: 200, headers, body: Buffer.from(response) };
         } catch {
@@ -73,10 +73,10 @@ export function traceRoute(layout: Layout): ClosableRoute {
   };
 }
 
-export function requestTrace(
+export function sendTraceQuery(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: Request<PeerProxyPort['trace']>,
+  { node, query, timeoutMs = PEER_QUERY_TIMEOUT_MS }: Request<PeerProxyPort['trace']>,
 ): Promise<string | null> {
   const path = `/trace?q=${encodeURIComponent(query)}` as const;
-  return queryText(client, node, { method: 'GET', path, timeoutMs: withinMs });
+  return queryText(client, node, { method: 'GET', path, timeoutMs });
 }

@@ -66,7 +66,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     getMessageStates: (ids) => owner.getMessageStates(ids),
     settledEpoch: () => (ownSpool.isReturning ? null : ownSpool.epoch()),
     relinquish: (ids) => ownSpool.relinquish(ids),
-    onRestored: () => reconcile.scheduleReconcile(),
+    onRestored: () => reconciler.scheduleReconcile(),
   });
   const onPossibleDuplicates = (count: number): void => {
     possibleDuplicates += count;
@@ -82,7 +82,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     isAlone: () => holder.standby.isAlone,
     isUnclaimed: (id) => holder.standby.isUnclaimed(id),
   });
-  const { registry, ownSpool, reconcile, drain, restored } = owner;
+  const { registry, ownSpool, reconciler, drain, restored } = owner;
   const admit = createAdoptionCleanup(layout, ownSpool);
   const isSuperseded = (): boolean => view?.superseded === true;
   const drainTrigger = new DrainTrigger(drain, () => performance.now());
@@ -92,8 +92,8 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   });
   const checkHolders = createLostHolderDetector(
     sharedPorts.nowNs,
-    (node) => reconcile.onHolderLost(node),
-    () => reconcile.scheduleReconcile(),
+    (node) => reconciler.onHolderLost(node),
+    () => reconciler.scheduleReconcile(),
   );
   const servers = await serveProgress({
     ...owner,
@@ -114,7 +114,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   /** Without a quorum the leases are stale, so a holder that has failed stays registered. */
   const isLost = (node: string): boolean => view?.quorum === false && ports.isUnresponsive(node);
   const uncopied = (): string[] => {
-    const ids = new Set(reconcile.uncopied());
+    const ids = new Set(reconciler.uncopied());
     for (const [id, message] of registry.entries())
       if (message.holder !== null && isLost(message.holder)) ids.add(id);
     return [...ids];
@@ -162,8 +162,8 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     reachability.poll();
     restored.poll();
     void holder.takeover.poll(null);
-    if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();
-    void reconcile.repairCopies();
+    if (view !== null && !ownSpool.isReturning) void reconciler.compareWhenDue();
+    void reconciler.repairCopies();
   };
   /** Separate from `tick`, which can wait for seconds for a gateway that is down. */
   const tickPair = async (): Promise<void> => {
@@ -184,19 +184,19 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     routes: [
       ...holder.routes,
       drainRoute(drain),
-      uncopiedRoute({ uncopied, lacksOriginal: (id) => reconcile.lacksOriginal(id) }),
+      uncopiedRoute({ uncopied, lacksOriginal: (id) => reconciler.lacksOriginal(id) }),
     ],
     counts,
     awaitsTakeover,
     async stop() {
       subscription.stop();
-      reconcile.stop();
+      reconciler.stop();
       for (const stopTicker of tickers) await stopTicker();
       await owner.standbyCheck.close();
       ownSpool.close();
       owner.notifier.stop();
       await servers.stop();
-      reconcile.saveProgress();
+      reconciler.saveProgress();
       await owner.originals.stop();
       await holder.stop();
     },

@@ -41,7 +41,7 @@ export function startTracePusher(ports: TracePusherPorts): TracePusher {
   let running: Promise<void> | null = null;
   let stopped = false;
 
-  async function put(
+  async function sendChunk(
     holder: string,
     journal: JournalName,
     { from, at, lines }: { from: HolderPosition; at: TailCheckpoint; lines: readonly string[] },
@@ -64,13 +64,13 @@ export function startTracePusher(ports: TracePusherPorts): TracePusher {
     const key = `${holder} ${journal}`;
     if (positions.get(key) === undefined) {
       const probe = { from: undefined, at: { inode: 0, offset: 0 }, lines: [] };
-      positions.set(key, await put(holder, journal, probe));
+      positions.set(key, await sendChunk(holder, journal, probe));
     }
     const from = positions.get(key) ?? null;
     for (const { lines, checkpoint } of readNewLines(folder, journal, from)) {
       if (stopped) return;
       const before = positions.get(key);
-      const after = await put(holder, journal, { from: before, at: checkpoint, lines });
+      const after = await sendChunk(holder, journal, { from: before, at: checkpoint, lines });
       positions.set(key, after);
       // The holder's position has changed unexpectedly, so start again from there.
       if (after !== checkpoint) return;

@@ -74,12 +74,12 @@ const defineStore = (
   return { name, magic: Buffer.from(magic), offset, reason };
 };
 
-const TO_PKCS12 =
+const CONVERT_TO_PKCS12_HINT =
   'convert it to PKCS#12: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
 
 const UNSUPPORTED_STORES: readonly UnsupportedKeyStore[] = [
-  defineStore('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
-  defineStore('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
+  defineStore('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), CONVERT_TO_PKCS12_HINT),
+  defineStore('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), CONVERT_TO_PKCS12_HINT),
   defineStore('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
   defineStore('gpg-agent private key', 'Key: (', 'export it: gpg --export-secret-keys'),
   defineStore('gpg-agent private key', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),

@@ -21,6 +21,7 @@ const argon2id = promisify(
     argon2('argon2id', parameters, done),
 );
 
+/** `isMade` is the stored flag for a password that the gateway generated. */
 type KdfParameters = Pick<PasswordLock, 'memoryKib' | 'passes' | 'lanes' | 'isMade'>;
 
 function deriveKey(password: string, salt: Uint8Array, costs: KdfParameters): Promise<Buffer> {
@@ -53,13 +54,13 @@ export async function encryptWithPassword(
 export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
   const key = await deriveKey(password, fromBase64Url(lock.salt), lock);
   const encrypted = fromBase64Url(lock.box);
-  const tagAt = encrypted.length - TAG_BYTES;
+  const tagOffset = encrypted.length - TAG_BYTES;
   try {
     const decipher = createDecipheriv('aes-256-gcm', key, encrypted.subarray(0, NONCE_BYTES), {
       authTagLength: TAG_BYTES,
     });
-    decipher.setAuthTag(encrypted.subarray(tagAt));
-    return Buffer.concat([decipher.update(encrypted.subarray(NONCE_BYTES, tagAt)), decipher.final()]);
+    decipher.setAuthTag(encrypted.subarray(tagOffset));
+    return Buffer.concat([decipher.update(encrypted.subarray(NONCE_BYTES, tagOffset)), decipher.final()]);
   } catch {
     return null;
   } finally {

@@ -52,12 +52,14 @@ export async function readTar(bytes: Buffer, context: ReaderContext): Promise<vo
     const header = bytes.subarray(at, at + TAR_BLOCK_BYTES);
     at += TAR_BLOCK_BYTES;
     if (header.every((octet) => octet === 0)) continue;
-    const size = Number.parseInt(header.toString('latin1', 124, 136), 8);
+    const size = Number.parseInt(header.toString('latin1', 124, 136), 8); // The size field is octal.
     if (!(size >= 0 && at + size <= bytes.length)) throw new UnreadableError('damaged');
     const name = decodePlainText(header.subarray(0, Math.min(100, header.indexOf(0))));
     const content = bytes.subarray(at, at + size);
     context.write(`${name}\n`);
-    if (/[xgLK]/.test(header.toString('latin1', 156, 157))) context.write(`${content.toString()}\n`);
+    const typeFlag = header.toString('latin1', 156, 157);
+    const isExtendedHeader = /[xgLK]/.test(typeFlag);
+    if (isExtendedHeader) context.write(`${content.toString()}\n`);
     else if (size > 0) await readEntry(name, content, context);
     at += Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
   }

@@ -20,14 +20,14 @@ class BitReader {
     return this.#position >= this.#bytes.length * 8;
   }
 
-  bit(): number {
+  readBit(): number {
     const at = this.#position++;
     return (this.#bytes.readUInt8(at >>> 3) >> (7 - (at & 7))) & 1;
   }
 
-  number(bits: number): number {
+  readBits(bits: number): number {
     let value = 0;
-    for (let i = 0; i < bits; i += 1) value = value * 2 + this.bit();
+    for (let i = 0; i < bits; i += 1) value = value * 2 + this.readBit();
     return value;
   }
 
@@ -40,16 +40,16 @@ export async function readBzip2(bytes: Buffer, context: ReaderContext): Promise<
   const input = new BitReader(bytes);
   const blocks: Buffer[] = [];
   while (!input.isAtEnd) {
-    if (input.number(24) !== STREAM_MAGIC) throw new UnreadableError('damaged');
-    input.number(8); // The block size.
-    for (let magic = input.number(48); magic !== END_MAGIC; magic = input.number(48)) {
-      input.number(32); // The checksum.
-      const isRandomised = input.bit() === 1;
+    if (input.readBits(24) !== STREAM_MAGIC) throw new UnreadableError('damaged');
+    input.readBits(8); // The block size.
+    for (let magic = input.readBits(48); magic !== END_MAGIC; magic = input.readBits(48)) {
+      input.readBits(32); // The checksum.
+      const isRandomised = input.readBit() === 1;
       if (magic !== BLOCK_MAGIC || isRandomised) throw new UnreadableError('damaged');
-      const origin = input.number(24);
+      const origin = input.readBits(24);
       blocks.push(expandRuns(inverseBwt(readBlock(input), origin), context));
     }
-    input.number(32);
+    input.readBits(32);
     input.align();
   }
   await context.readFile(Buffer.concat(blocks));
@@ -68,9 +68,9 @@ type HuffmanCode = readonly (readonly number[])[];
 
 function readCode(input: BitReader, symbolCount: number): HuffmanCode {
   const code = Array.from({ length: CODE_BITS_MAX }, (): number[] => []);
-  let length = input.number(5);
+  let length = input.readBits(5);
   for (let symbol = 0; symbol < symbolCount; symbol += 1) {
-    while (input.bit()) length += input.bit() ? -1 : 1;
+    while (input.readBit()) length += input.readBit() ? -1 : 1;
     if (length < 1 || length > CODE_BITS_MAX) throw new UnreadableError('damaged');
     code[length - 1]!.push(symbol);
   }
@@ -80,7 +80,7 @@ function readCode(input: BitReader, symbolCount: number): HuffmanCode {
 function readSymbol(input: BitReader, code: HuffmanCode): number {
   let index = 0;
   for (const symbols of code) {
-    index = index * 2 + input.bit();
+    index = index * 2 + input.readBit();
     if (index < symbols.length) return symbols[index]!;
     index -= symbols.length;
   }
@@ -89,14 +89,14 @@ function readSymbol(input: BitReader, code: HuffmanCode): number {
 
 /** Undoes the Huffman and move-to-front coding. */
 function readBlock(input: BitReader): Buffer {
-  const readSetBits = (): number[] => [...Array(16).keys()].filter(() => input.bit() === 1);
+  const readSetBits = (): number[] => [...Array(16).keys()].filter(() => input.readBit() === 1);
   const alphabet = Uint8Array.from(
     readSetBits().flatMap((high) => readSetBits().map((low) => high * 16 + low)),
   );
-  const codeOrder = Uint8Array.from(Array(input.number(3)).keys());
-  const selectors = Array.from({ length: input.number(15) }, () => {
+  const codeOrder = Uint8Array.from(Array(input.readBits(3)).keys());
+  const selectors = Array.from({ length: input.readBits(15) }, () => {
     let index = 0;
-    while (input.bit()) index += 1;
+    while (input.readBit()) index += 1;
     return moveToFront(codeOrder, index);
   });
   const codes = Array.from(codeOrder, () => readCode(input, alphabet.length + 2));
@@ -134,7 +134,7 @@ function inverseBwt(block: Buffer, origin: number): Buffer {
   return output;
 }
 
-/** Four equal bytes are followed by the number of further ones. */
+/** Undoes the run-length encoding, in which four equal bytes are followed by a repeat count. */
 function expandRuns(block: Buffer, context: ReaderContext): Buffer {
   const chunks: Buffer[] = [];
   let start = 0;

@@ -23,6 +23,10 @@ const RK = 0x27e;
 const FORMAT = 0x41e;
 const BEGIN = 0x809;
 const BIFF_8 = 0x06_00;
+/** The flags of a string (§2.5.293). */
+const HAS_WIDE_CHARACTERS = 1;
+const HAS_PHONETIC_DATA = 4;
+const HAS_FORMATTING_RUNS = 8;
 
 /** Yields the type of each record, with its data and that of the records that continue it. */
 function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
@@ -54,12 +58,16 @@ function createStringReader(chunks: readonly Buffer[], start: number) {
   }
   return (length = readUint(2)): string => {
     let flags = readUint(1);
-    const trailingBytes = (flags & 8 ? 4 * readUint(2) : 0) + (flags & 4 ? readUint(4) : 0);
+    const trailingBytes =
+      (flags & HAS_FORMATTING_RUNS ? 4 * readUint(2) : 0) + (flags & HAS_PHONETIC_DATA ? readUint(4) : 0);
     let text = '';
     while (text.length < length) {
       if (at >= chunks[index]!.length) flags = readUint(1);
-      const octets = chunks[index]!.subarray(at, at + (length - text.length) * (1 + (flags & 1)));
-      text += octets.toString(flags & 1 ? 'utf16le' : 'latin1');
+      const octets = chunks[index]!.subarray(
+        at,
+        at + (length - text.length) * (flags & HAS_WIDE_CHARACTERS ? 2 : 1),
+      );
+      text += octets.toString(flags & HAS_WIDE_CHARACTERS ? 'utf16le' : 'latin1');
       at += octets.length;
     }
     at += trailingBytes;
@@ -81,7 +89,7 @@ export function readExcelBinary(storage: Storage, context: ReaderContext): void 
     throw new UnreadableError('unsupported');
   const strings: string[] = [];
   const extraText: string[] = [];
-  const codes = new Map<number, string>();
+  const formatCodes = new Map<number, string>();
   const formats: (string | undefined)[] = [];
   const writeCell = createCellWriter(context);
   let sheet = 0;
@@ -95,8 +103,8 @@ export function readExcelBinary(storage: Storage, context: ReaderContext): void 
     const data = chunks[0]!;
     if (type === FILE_PASS) throw new UnreadableError('encrypted');
     if (type === END) sheet += 1;
-    else if (type === FORMAT) codes.set(data.readUInt16LE(0), createStringReader(chunks, 2)());
-    else if (type === XF) formats.push(codes.get(data.readUInt16LE(2)));
+    else if (type === FORMAT) formatCodes.set(data.readUInt16LE(0), createStringReader(chunks, 2)());
+    else if (type === XF) formats.push(formatCodes.get(data.readUInt16LE(2)));
     else if (type === SST) {
       const next = createStringReader(chunks, 8);
       for (let remaining = data.readUInt32LE(4); remaining > 0; remaining -= 1) strings.push(next());

@@ -81,7 +81,9 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
 ];
 /** PDF readers accept other data before the header. */
 const LATE_PDF = /^.{0,1024}%PDF-\d\.\d\s{1,4}(?:%|\d+ \d+ obj)/s;
-const ZIP_END_BYTES_MAX = 22 + 0xffff;
+/** The end of central directory record. Its last two bytes are the length of the comment that follows. */
+const ZIP_END_RECORD_BYTES = 22;
+const ZIP_END_BYTES_MAX = ZIP_END_RECORD_BYTES + 0xffff;
 
 function matchSignature(bytes: Buffer, offset = 0): string | undefined {
   const head = bytes.toString('latin1', offset, offset + HEAD_BYTES);
@@ -110,8 +112,8 @@ function findZipOffset(bytes: Buffer): number {
 function endsInZipDirectory(bytes: Buffer): boolean {
   const tail = bytes.subarray(-ZIP_END_BYTES_MAX);
   const record = tail.lastIndexOf('PK\x05\x06');
-  if (record === -1 || record + 22 > tail.length) return false;
-  const end = record + 22 + tail.readUInt16LE(record + 20);
+  if (record === -1 || record + ZIP_END_RECORD_BYTES > tail.length) return false;
+  const end = record + ZIP_END_RECORD_BYTES + tail.readUInt16LE(record + ZIP_END_RECORD_BYTES - 2);
   return end <= tail.length && tail.subarray(end).every((byte) => byte <= 0x20);
 }
 

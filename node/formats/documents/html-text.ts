@@ -23,7 +23,7 @@ export function writeHtmlText(
   const hidden: string[] = [];
   let attribute = '';
   let value = '';
-  let gap = '';
+  let separator = '';
   let isStyle = false;
   let isPreformatted = false;
   let isInCell = false;
@@ -31,25 +31,25 @@ export function writeHtmlText(
   function emitText(raw: string): void {
     if (isStyle) return;
     const normalized = isPreformatted ? raw : raw.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
-    if (normalized === ' ') gap ||= ' ';
+    if (normalized === ' ') separator ||= ' ';
     else {
-      write(gap + normalized);
-      gap = '';
+      write(separator + normalized);
+      separator = '';
     }
   }
   function handleTag(name: string, isOpen: boolean): void {
     if (name === 'style') isStyle = isOpen;
     if (name === 'pre' || name === 'textarea') isPreformatted = isOpen;
     if (name === 'tr' || name === 'table') {
-      gap = '\n';
+      separator = '\n';
       isInCell = false;
       isRowStart = true;
     } else if (name === 'td' || name === 'th') {
-      if (isOpen && !isRowStart) gap = `${gap === ' ' ? '' : gap}\t`;
-      else gap ||= ' ';
+      if (isOpen && !isRowStart) separator = `${separator === ' ' ? '' : separator}\t`;
+      else separator ||= ' ';
       isInCell = isOpen;
       isRowStart = false;
-    } else if (BLOCK_ELEMENTS.has(name)) gap = isInCell ? gap || ' ' : '\n';
+    } else if (BLOCK_ELEMENTS.has(name)) separator = isInCell ? separator || ' ' : '\n';
   }
   const nameAt = (start: number, end: number): string => html.slice(start, end).toLowerCase();
   const ignore = (): void => {};

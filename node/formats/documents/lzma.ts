@@ -16,7 +16,7 @@ class RangeDecoder {
     this.#code = input.readUInt32BE(1);
   }
 
-  bit(model: Uint16Array, index: number): number {
+  decodeBit(model: Uint16Array, index: number): number {
     this.#normalise();
     const probability = model[index]!;
     const bound = (this.#range >>> 11) * probability;
@@ -32,20 +32,20 @@ class RangeDecoder {
   }
 
   /** A number, highest bit first. Each bit's probability depends on those before it. */
-  tree(model: Uint16Array, offset: number, bits: number): number {
+  decodeTree(model: Uint16Array, offset: number, bits: number): number {
     let node = 1;
-    for (let i = 0; i < bits; i += 1) node = node * 2 + this.bit(model, offset + node);
+    for (let i = 0; i < bits; i += 1) node = node * 2 + this.decodeBit(model, offset + node);
     return node - (1 << bits);
   }
 
-  reverseTree(model: Uint16Array, offset: number, bits: number): number {
-    const reversed = this.tree(model, offset, bits);
+  decodeReverseTree(model: Uint16Array, offset: number, bits: number): number {
+    const reversed = this.decodeTree(model, offset, bits);
     let value = 0;
     for (let i = 0; i < bits; i += 1) value = value * 2 + ((reversed >> i) & 1);
     return value;
   }
 
-  directBits(bits: number): number {
+  decodeDirectBits(bits: number): number {
     let value = 0;
     for (let i = 0; i < bits; i += 1) {
       this.#normalise();
@@ -71,9 +71,9 @@ class LengthModel {
   readonly #long = createProbabilities(256);
 
   read(input: RangeDecoder, positionState: number): number {
-    if (!input.bit(this.#choice, 0)) return 2 + input.tree(this.#short, positionState * 8, 3);
-    if (!input.bit(this.#choice, 1)) return 10 + input.tree(this.#medium, positionState * 8, 3);
-    return 18 + input.tree(this.#long, 0, 8);
+    if (!input.decodeBit(this.#choice, 0)) return 2 + input.decodeTree(this.#short, positionState * 8, 3);
+    if (!input.decodeBit(this.#choice, 1)) return 10 + input.decodeTree(this.#medium, positionState * 8, 3);
+    return 18 + input.decodeTree(this.#long, 0, 8);
   }
 }
 
@@ -113,14 +113,14 @@ class LzmaDecoder {
     const input = new RangeDecoder(packed);
     for (let at = start; at < output.length; ) {
       const positionState = at & this.#positionMask;
-      if (!input.bit(this.#isMatch, this.#state * 16 + positionState)) {
+      if (!input.decodeBit(this.#isMatch, this.#state * 16 + positionState)) {
         output[at] = this.#decodeLiteral(input, output, at);
         at += 1;
         continue;
       }
       const end =
         at +
-        (input.bit(this.#isRepeat, this.#state)
+        (input.decodeBit(this.#isRepeat, this.#state)
           ? this.#decodeRepeat(input, positionState)
           : this.#decodeMatch(input, positionState));
       const distance = this.#distances[0]!;
@@ -137,10 +137,10 @@ class LzmaDecoder {
     if (this.#state >= LITERAL_STATES)
       for (let shift = 7; shift >= 0; shift -= 1) {
         const predicted = (output[at - this.#distances[0]!]! >> shift) & 1;
-        node = node * 2 + input.bit(this.#literals, offset + 0x100 * (1 + predicted) + node);
+        node = node * 2 + input.decodeBit(this.#literals, offset + 0x100 * (1 + predicted) + node);
         if ((node & 1) !== predicted) break;
       }
-    while (node < 0x100) node = node * 2 + input.bit(this.#literals, offset + node);
+    while (node < 0x100) node = node * 2 + input.decodeBit(this.#literals, offset + node);
     this.#state = STATE_AFTER_LITERAL[this.#state]!;
     return node & 0xff;
   }
@@ -148,11 +148,12 @@ class LzmaDecoder {
   /** A match at a new distance. Returns its length. */
   #decodeMatch(input: RangeDecoder, positionState: number): number {
     const length = this.#matchLength.read(input, positionState);
-    const slot = input.tree(this.#slots, Math.min(length - 2, 3) * 64, 6);
+    const slot = input.decodeTree(this.#slots, Math.min(length - 2, 3) * 64, 6);
     const bits = (slot >> 1) - 1;
     let distance = slot < 4 ? slot : ((2 | (slot & 1)) << bits) >>> 0;
-    if (slot >= 14) distance += input.directBits(bits - 4) * 16 + input.reverseTree(this.#lowBits, 0, 4);
-    else if (slot >= 4) distance += input.reverseTree(this.#nearBits, distance - slot, bits);
+    if (slot >= 14)
+      distance += input.decodeDirectBits(bits - 4) * 16 + input.decodeReverseTree(this.#lowBits, 0, 4);
+    else if (slot >= 4) distance += input.decodeReverseTree(this.#nearBits, distance - slot, bits);
     this.#moveToFront(3, distance + 1);
     this.#state = this.#state < LITERAL_STATES ? 7 : 10;
     return length;
@@ -162,8 +163,8 @@ class LzmaDecoder {
   #decodeRepeat(input: RangeDecoder, positionState: number): number {
     const state = this.#state;
     let index = 0;
-    while (index < 3 && input.bit(this.#isOlder, state * 3 + index)) index += 1;
-    if (index === 0 && !input.bit(this.#isLong, state * 16 + positionState)) {
+    while (index < 3 && input.decodeBit(this.#isOlder, state * 3 + index)) index += 1;
+    if (index === 0 && !input.decodeBit(this.#isLong, state * 16 + positionState)) {
       this.#state = state < LITERAL_STATES ? 9 : 11;
       return 1;
     }

@@ -91,7 +91,8 @@ export function createOfficeMarkupHandler(output: MarkupOutput): XmlHandler {
   function endParagraph({ text, auxiliaryText }: Paragraph): void {
     if (text !== '' && paragraphs.length > (cells.at(-1)?.paragraphsOutside ?? 0)) nested += `${text}\n`;
     else if (text !== '') {
-      const gap = tabs > 0 ? '\t'.repeat(Math.min(tabs, COLUMNS_MAX)) : isRowOpen ? ' ' : '';
+      const space = isRowOpen ? ' ' : '';
+      const gap = tabs > 0 ? '\t'.repeat(Math.min(tabs, COLUMNS_MAX)) : space;
       output.write(gap + (cells.length > 0 ? text.replace(/[\t\n]/g, ' ') : text));
       tabs = 0;
       isRowOpen = true;

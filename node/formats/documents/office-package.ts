@@ -11,7 +11,7 @@ import { listZipEntries, type ZipEntry } from './zip-archive.ts';
 
 const OOXML = 'application/vnd.openxmlformats-officedocument';
 /** The main part, the type, and the type of a document with macros. */
-const KINDS = [
+const OOXML_KINDS = [
   [/^word\/document\d*\.xml$/i, `${OOXML}.wordprocessingml.document`, 'word.document'],
   [/^xl\/workbook\.(?:xml|bin)$/i, `${OOXML}.spreadsheetml.sheet`, 'excel.sheet'],
   [/^ppt\/presentation\.xml$/i, `${OOXML}.presentationml.presentation`, 'powerpoint.presentation'],
@@ -35,9 +35,13 @@ const AUXILIARY_PARTS =
 export async function detectPackageType(bytes: Buffer): Promise<string | null> {
   const entries = await listZipEntries(bytes);
   const hasEntry = (name: RegExp): boolean => entries.some((entry) => name.test(entry.name));
-  const kind = hasEntry(/^\[Content_Types\]\.xml$/i) ? KINDS.find(([main]) => hasEntry(main)) : undefined;
-  if (kind)
-    return hasEntry(/\/vbaProject\.bin$/i) ? `application/vnd.ms-${kind[2]}.macroenabled.12` : kind[1];
+  const kind = hasEntry(/^\[Content_Types\]\.xml$/i)
+    ? OOXML_KINDS.find(([main]) => hasEntry(main))
+    : undefined;
+  if (kind) {
+    const [, plainType, macroSubtype] = kind;
+    return hasEntry(/\/vbaProject\.bin$/i) ? `application/vnd.ms-${macroSubtype}.macroenabled.12` : plainType;
+  }
   const mimetypeEntry = entries.find(({ name, sizeBytes }) => name === 'mimetype' && sizeBytes < 100);
   const type = (await mimetypeEntry?.content({ reserveUnpackedBytes() {} }))?.toString('latin1') ?? '';
   return /^application\/vnd\.oasis\.opendocument\.[a-z-]{1,30}$/.test(type) ? type : null;

@@ -5,8 +5,8 @@ import { type ReaderContext, UnreadableError } from './reader-context.ts';
 /** The layout: 2 bytes, the name and the path ended by zeros, 4 bytes, a temporary path and the content with their lengths. */
 export async function readPackagedFile(data: Buffer, context: ReaderContext): Promise<void> {
   const nameEnd = data.indexOf(0, 2);
-  const temporaryPath = data.indexOf(0, nameEnd + 1) + 5;
-  const start = temporaryPath + 4 + data.readUInt32LE(temporaryPath) + 4;
+  const temporaryPathOffset = data.indexOf(0, nameEnd + 1) + 5;
+  const start = temporaryPathOffset + 4 + data.readUInt32LE(temporaryPathOffset) + 4;
   const end = start + data.readUInt32LE(start - 4);
   if (end > data.length) throw new UnreadableError('damaged');
   context.writeAuxiliary(`\n${decodePlainText(data.subarray(2, nameEnd))}\n`);

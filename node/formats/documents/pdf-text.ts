@@ -9,8 +9,8 @@ const LOST_TEXT_WARNING =
 
 /** In square points: a unit square that is scaled to more than this holds a picture. */
 const PICTURE_AREA_MIN = 1_000;
-/** Beside some text, a picture smaller than this share of the page is a logo or a signature. */
-const SCAN_SHARE = 0.2;
+/** Beside some text, a picture smaller than this fraction of the page is a logo or a signature. */
+const SCAN_AREA_RATIO = 0.2;
 /** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
 const PATH_NUMBERS_MIN = 1_000;
 const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
@@ -85,7 +85,7 @@ async function readContent(pdf: PDFDocumentProxy, context: ReaderContext, files:
     const text = await extractPageText(page);
     context.write(text);
     for (const annotation of (await page.getAnnotations({ intent: 'any' })) as Annotation[]) {
-      context.write(annotationText(annotation));
+      context.write(formatAnnotation(annotation));
       if (annotation.fileId) attachmentIds.add(annotation.fileId);
     }
     const visible = text.replace(/\s+/g, '');
@@ -171,7 +171,7 @@ const joinLines = (values: readonly unknown[]): string =>
   values.map((value) => (typeof value === 'string' && value !== '' ? `${value}\n` : '')).join('');
 
 /** A field's name is its label, as in `BSN: 123456782`. Empty fields and unticked boxes are skipped. */
-function annotationText({ contentsObj, fieldName = '', fieldValue, textContent = [] }: Annotation): string {
+function formatAnnotation({ contentsObj, fieldName = '', fieldValue, textContent = [] }: Annotation): string {
   const value = joinLines([fieldValue].flat()).replace(/^Off\n$/, '');
   return (value && `${fieldName}: ${value}`) + joinLines([contentsObj?.str, ...(value ? [] : textContent)]);
 }
@@ -215,6 +215,7 @@ async function isPicturePage(page: PDFPageProxy, hasText: boolean): Promise<bool
   if (!hasText) return pictureArea > 0 || hasPattern || pathNumbers >= PATH_NUMBERS_MIN;
   const [left = 0, bottom = 0, right = 0, top = 0] = page.view;
   return (
-    pictureArea >= SCAN_SHARE * (right - left) * (top - bottom) || pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT
+    pictureArea >= SCAN_AREA_RATIO * (right - left) * (top - bottom) ||
+    pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT
   );
 }

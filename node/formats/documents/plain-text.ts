@@ -2,7 +2,7 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
-import { detectTextEncoding as encodingOf, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
+import { detectTextEncoding as guessEncoding, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
 
 const HEAD_BYTES = 4_096;
 const WINDOWS_1252 = new TextDecoder('windows-1252');
@@ -18,7 +18,7 @@ export const isBinary = (text: string): boolean =>
 /** Null if the bytes are not text. `utf-8` also stands for the code pages that extend ASCII. */
 export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
   const head = asBuffer(bytes).subarray(0, HEAD_BYTES);
-  const encoding = encodingOf(head);
+  const encoding = guessEncoding(head);
   if (encoding !== 'utf-8') {
     const text = new TextDecoder(encoding).decode(head);
     // Any bytes decode as UTF-16. Without a byte-order mark, only mostly Latin text is accepted.

@@ -94,7 +94,9 @@ function selectReader(signature: string, type: string): Reader {
   if (signature.startsWith('application/vnd.oasis.')) return readXml;
   if (signature === 'message/rfc822') return (bytes, context) => context.readMessage(bytes);
   if (signature === 'application/mbox') return readMbox;
-  const cause = isCiphertext(type) ? 'encrypted' : MEDIA_TYPES.test(type) ? 'no-text' : 'unsupported';
+  let cause: UnreadableCause = 'unsupported';
+  if (isCiphertext(type)) cause = 'encrypted';
+  else if (MEDIA_TYPES.test(type)) cause = 'no-text';
   return READERS[signature] ?? ((_, context) => context.reportUnreadable(cause));
 }
 

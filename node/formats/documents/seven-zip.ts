@@ -58,14 +58,14 @@ class HeaderReader {
     if (!this.accept(id)) throw new UnreadableError('unsupported');
   }
 
-  /** The leading ones of the first byte count the bytes that follow. Its other bits are the highest of the number. */
-  number(): number {
+  /** The first byte's leading 1 bits count the bytes that follow. Its other bits are the number's highest. */
+  readNumber(): number {
     const first = this.input.u8();
     const length = Math.clz32(~(first << 24));
     return this.input.take(length).reduceRight((value, byte) => value * 256 + byte, first & (0x7f >> length));
   }
 
-  list<T>(length: number, read: (index: number) => T): T[] {
+  readList<T>(length: number, read: (index: number) => T): T[] {
     if (length > ITEMS_MAX) throw new UnreadableError('too-large');
     return Array.from({ length }, (_, index) => read(index));
   }
@@ -95,9 +95,9 @@ export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promi
   header.expect(ID.header);
   const folders = header.accept(ID.streams) ? readFolders(header, body) : [];
   header.expect(ID.files);
-  header.number();
-  for (let id = header.number(); id !== ID.end; id = header.number()) {
-    const property = header.input.take(header.number());
+  header.readNumber();
+  for (let id = header.readNumber(); id !== ID.end; id = header.readNumber()) {
+    const property = header.input.take(header.readNumber());
     if (id === ID.names) context.write(property.toString('utf16le', 1).replaceAll('\0', '\n'));
   }
   for (const folder of folders)
@@ -110,28 +110,28 @@ export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promi
 
 function readFolders(header: HeaderReader, body: Buffer): Folder[] {
   header.expect(ID.packInfo);
-  const data = new ByteCursor(body.subarray(header.number()));
-  const streamCount = header.number();
+  const data = new ByteCursor(body.subarray(header.readNumber()));
+  const streamCount = header.readNumber();
   header.expect(ID.sizes);
-  const streams = header.list(streamCount, () => data.take(header.number()));
+  const streams = header.readList(streamCount, () => data.take(header.readNumber()));
   header.endSection(streams.map(() => ({ checksum: null })));
 
   header.expect(ID.unpackInfo);
   header.expect(ID.folders);
-  const folderCount = header.number();
+  const folderCount = header.readNumber();
   header.expect(0); // The list is not stored elsewhere.
-  const folders = header.list(folderCount, () => readFolder(header, streams));
+  const folders = header.readList(folderCount, () => readFolder(header, streams));
   header.expect(ID.unpackedSizes);
-  for (const folder of folders) folder.sizeBytes = Math.max(...folder.coders.map(() => header.number()));
+  for (const folder of folders) folder.sizeBytes = Math.max(...folder.coders.map(() => header.readNumber()));
   header.endSection(folders);
 
   if (header.accept(ID.substreams)) {
     const hasCounts = header.accept(ID.fileCounts);
-    const counts = folders.map(() => (hasCounts ? header.number() : 1));
+    const counts = folders.map(() => (hasCounts ? header.readNumber() : 1));
     header.accept(ID.sizes);
     for (const [i, count] of counts.entries())
-      folders[i]!.files = header.list(count, (index) => ({
-        sizeBytes: index < count - 1 ? header.number() : null,
+      folders[i]!.files = header.readList(count, (index) => ({
+        sizeBytes: index < count - 1 ? header.readNumber() : null,
         checksum: null,
       }));
     header.endSection(
@@ -144,18 +144,18 @@ function readFolders(header: HeaderReader, body: Buffer): Folder[] {
 
 /** Takes the folder's own streams out of `streams`. */
 function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
-  const coders = header.list(header.number(), (): Coder => {
+  const coders = header.readList(header.readNumber(), (): Coder => {
     const flags = header.input.u8();
     const method = header.input.take(flags & 0x0f).toString('hex');
     const hasStreamCounts = (flags & 0x10) !== 0;
-    const inputs = hasStreamCounts ? header.number() : 1;
+    const inputs = hasStreamCounts ? header.readNumber() : 1;
     if (hasStreamCounts) header.expect(1);
-    return { method, inputs, properties: header.input.take(flags & 0x20 ? header.number() : 0) };
+    return { method, inputs, properties: header.input.take(flags & 0x20 ? header.readNumber() : 0) };
   });
   // How several coders are connected is skipped, because such folders are not unpacked.
   const links = coders.length - 1;
   const streamCount = coders.reduce((sum, { inputs }) => sum + inputs, 0) - links;
-  header.list(2 * links + (streamCount > 1 ? streamCount : 0), () => header.number());
+  header.readList(2 * links + (streamCount > 1 ? streamCount : 0), () => header.readNumber());
   const files = [{ sizeBytes: null, checksum: null }];
   return { coders, packed: streams.splice(0, streamCount), sizeBytes: 0, checksum: null, files };
 }

@@ -5,7 +5,7 @@ import { parseXml } from './xml-parser.ts';
 
 const COLUMNS_MAX = 16_384;
 
-/** A whole number in full, and in its format if that only adds zeros and separators, as in `000-00-0000`. */
+/** Writes integers in full, and applies a format that only adds zeros and separators, such as `000-00-0000`. */
 export function formatCellNumber(stored: string, format = ''): string {
   const text =
     /[.e]/i.test(stored) && Number.isInteger(Number(stored))

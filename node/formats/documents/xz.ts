@@ -25,8 +25,8 @@ export async function readXz(bytes: Buffer, context: ReaderContext): Promise<voi
       input.take(checkBytes);
     }
     // The index has a count, and two sizes per block. Each number ends with a byte below 128.
-    for (let numbers = 1 + 2 * (blocks.length - earlierBlocks); numbers > 0; )
-      if (input.u8() < 0x80) numbers -= 1;
+    for (let remainingNumbers = 1 + 2 * (blocks.length - earlierBlocks); remainingNumbers > 0; )
+      if (input.u8() < 0x80) remainingNumbers -= 1;
     align();
     input.take(TRAILER_BYTES);
     while (input.rest()[0] === 0) input.u8();

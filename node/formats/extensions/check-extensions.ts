@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { programOnlyArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { settingLocation } from '#node/platform/config/start-problem.ts';
+import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
 
 const CHECK_PROGRAM = fileURLToPath(new URL('./trial.ts', import.meta.url));
 /** The check normally takes a tenth of a second. */
@@ -23,6 +23,6 @@ export function checkExtensions(settings: Settings): void {
     });
     if (status === 0) continue;
     const reason = stderr.trim() || error?.message || 'the check process exited';
-    throw new SettingsError(`${settingLocation(settings, ['extensions', i])}: ${reason}`);
+    throw new SettingsError(`${formatSettingLocation(settings, ['extensions', i])}: ${reason}`);
   }
 }

@@ -14,10 +14,10 @@ export interface Extension {
   /** Content ciphers of S/MIME. */
   readonly contentCiphers?: readonly ExtensionCipher[];
   /** Algorithm profiles for partners, in addition to the built-in ones. */
-  readonly profiles?: readonly AddedProfile[];
+  readonly profiles?: readonly ExtensionProfile[];
 }
 
-export interface AddedProfile {
+export interface ExtensionProfile {
   /** Begins with `own-`: `sealgate certs profile bob@partner.example own-chacha`. */
   readonly name: `own-${string}`;
   /** The algorithms allowed for messages to the partner, as object identifiers or built-in names, in any order. */

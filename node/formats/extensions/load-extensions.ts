@@ -14,7 +14,7 @@ import type { ExtensionCipher } from '#node/formats/crypto/cms/extension-registr
 import { addCipher, addProfile, findExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 import { findKnownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import type { AddedProfile, Extension } from './extension.ts';
+import type { Extension, ExtensionProfile } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
 
 const OID = /^[0-2](?:\.(?:0|[1-9]\d{0,15})){2,20}$/;
@@ -149,7 +149,7 @@ async function importVerified(file: string, sha256: string): Promise<unknown> {
   return loaded.default;
 }
 
-function registerProfile({ name, algorithms }: AddedProfile): void {
+function registerProfile({ name, algorithms }: ExtensionProfile): void {
   const capabilities = algorithms.map((nameOrOid) => {
     const builtIn = findKnownCapability(nameOrOid);
     if (builtIn) return builtIn;

@@ -53,7 +53,7 @@ export async function checkFile(
       return false;
     },
   });
-  return { unreadable: [...causes], left: limits, files };
+  return { unreadable: [...causes], remainingLimits: limits, files };
 }
 
 /**

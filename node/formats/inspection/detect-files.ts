@@ -29,7 +29,7 @@ export async function detectFiles(
     limits,
     text() {},
     document() {},
-    unknownCharset() {},
+    reportUnknownCharset() {},
     longText(text) {
       hasUnknown ||= /^(?:begin(?:-base64)? +[0-7]{3,4} |=ybegin |BEGIN:VCALENDAR)/m.test(
         text.toString('latin1'),
@@ -40,7 +40,7 @@ export async function detectFiles(
     },
     async file({ name, label, type, bytes }) {
       const { types = [''], unreadable } = isContainer(type)
-        ? await read({ bytes, isText: false, depth: 0 }, { do: 'detect' })
+        ? await read({ bytes, isText: false, depth: 0 }, { kind: 'detect' })
         : { types: [type], unreadable: [] };
       hasUnknown ||= unreadable.some((cause) => cause !== 'no-text');
       for (const detectedType of types)

@@ -10,17 +10,17 @@ export type ReadDocument = (
 
 /** Decrements `limits` as documents are read. */
 export function createBudgetedReader(port: DocumentPort, limits: DocumentLimits): ReadDocument {
-  let readMs = MESSAGE_MS_MAX;
+  let remainingCpuMs = MESSAGE_MS_MAX;
   let waitMs = WAIT_MS_MAX;
   return async ({ bytes, isText, depth }, task) => {
-    if (readMs <= 0) return { unreadable: ['too-large'], left: limits };
+    if (remainingCpuMs <= 0) return { unreadable: ['too-large'], remainingLimits: limits };
     const startMs = performance.now();
-    const timeoutMs = Math.min(DOCUMENT_MS_MAX, readMs);
+    const timeoutMs = Math.min(DOCUMENT_MS_MAX, remainingCpuMs);
     const response = await port({ task, bytes, isText, depth, limits, timeoutMs, waitMs });
-    readMs -= response.tookMs;
+    remainingCpuMs -= response.tookMs;
     waitMs = Math.max(0, waitMs - (performance.now() - startMs - response.tookMs));
     for (const name of ['unpackedBytes', 'files', 'characters'] as const)
-      limits[name] = Math.min(limits[name], response.left[name]);
+      limits[name] = Math.min(limits[name], response.remainingLimits[name]);
     return response;
   };
 }

@@ -187,7 +187,7 @@ function preferForOomKill(pid: number | undefined): void {
 
 const resultSchema = z.object({
   unreadable: z.array(z.enum(UNREADABLE_CAUSES)).max(UNREADABLE_CAUSES.length),
-  left: z.object({ unpackedBytes: z.number(), files: z.number(), characters: z.number() }),
+  remainingLimits: z.object({ unpackedBytes: z.number(), files: z.number(), characters: z.number() }),
   matches: z
     .array(
       z.object({
@@ -210,18 +210,19 @@ const resultSchema = z.object({
 function validateResult(message: unknown, { task }: DocumentRequest): DocumentResult | null {
   const { data } = resultSchema.safeParse(message);
   if (!data) return null;
-  const { unreadable, left, matches = [], text, types, files, threadKeys } = data;
-  if (task.do === 'thread') return threadKeys === undefined ? null : { unreadable, left, threadKeys };
-  if (task.do === 'check') return files === undefined ? null : { unreadable, left, files };
-  if (task.do === 'detect') return types === undefined ? null : { unreadable, left, types };
-  if (task.do === 'text') return text === undefined ? null : { unreadable, left, text };
+  const { unreadable, remainingLimits, matches = [], text, types, files, threadKeys } = data;
+  if (task.kind === 'thread')
+    return threadKeys === undefined ? null : { unreadable, remainingLimits, threadKeys };
+  if (task.kind === 'check') return files === undefined ? null : { unreadable, remainingLimits, files };
+  if (task.kind === 'detect') return types === undefined ? null : { unreadable, remainingLimits, types };
+  if (task.kind === 'text') return text === undefined ? null : { unreadable, remainingLimits, text };
   const isValid =
     matches.length === task.searches.length &&
     matches.every(({ counts, found }, i) => {
       const keys = allowedKeys(task.searches[i]!);
       return Object.keys({ ...counts, ...found }).every((key) => keys.includes(key));
     });
-  return isValid ? { unreadable, left, matches } : null;
+  return isValid ? { unreadable, remainingLimits, matches } : null;
 }
 
 const allowedKeys = ({ query }: ContentSearch): string[] => [

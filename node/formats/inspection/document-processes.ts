@@ -37,7 +37,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
   const running = new Set<DocumentChild>();
   const idle = new Map<DocumentChild, NodeJS.Timeout>();
   const waiting = new Set<() => void>();
-  let busy = 0;
+  let busyCount = 0;
   let isStopped = false;
   let prefix: readonly string[] | undefined;
 
@@ -45,7 +45,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     if (!prefix) {
       const { network, user, ...confinement } = detectConfinement({
         readableScript: program,
-        endsWithParent: true,
+        killWithParent: true,
       });
       prefix = confinement.prefix;
       log?.info(
@@ -99,7 +99,11 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     if (result === 'starved' || result === 'killed') throw readerUnavailable(READER_STARVED);
     if (result === 'stopped') throw readerUnavailable('the document reader was stopped');
     log?.warn({ cause: result }, 'the document reader ended while it read a file');
-    return { unreadable: [result === 'crash' ? 'damaged' : 'too-large'], left: request.limits, tookMs };
+    return {
+      unreadable: [result === 'crash' ? 'damaged' : 'too-large'],
+      remainingLimits: request.limits,
+      tookMs,
+    };
   }
 
   function waitForSlot(waitMs: number): Promise<void> {
@@ -119,9 +123,9 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
 
   return {
     async read(request) {
-      if (request.isOptional && busy > 0) throw readerUnavailable(BUSY_MESSAGE);
+      if (request.isOptional && busyCount > 0) throw readerUnavailable(BUSY_MESSAGE);
       const deadlineMs = performance.now() + request.waitMs;
-      if (busy < PROCESSES_MAX) busy += 1;
+      if (busyCount < PROCESSES_MAX) busyCount += 1;
       else await waitForSlot(request.waitMs);
       try {
         if (isStopped) throw readerUnavailable('the document reader was stopped');
@@ -129,7 +133,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
       } finally {
         const [next] = waiting;
         if (next) next();
-        else busy -= 1;
+        else busyCount -= 1;
       }
     },
     async stop() {

@@ -6,6 +6,7 @@ import type { DocumentPort } from './port.ts';
 
 interface DocumentText {
   readonly text: string;
+  /** The text was truncated. */
   readonly isCut: boolean;
   readonly unreadable: readonly UnreadableCause[];
 }
@@ -20,7 +21,7 @@ export async function extractDocumentText(
   const read = createBudgetedReader(port, createMessageLimits());
   const { text = '', unreadable } = await read(
     { bytes, isText: false, depth: 0 },
-    { do: 'text', charactersMax },
+    { kind: 'text', charactersMax },
   );
   return { text: text.slice(0, charactersMax), isCut: text.length > charactersMax, unreadable };
 }

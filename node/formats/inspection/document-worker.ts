@@ -35,27 +35,28 @@ async function getMatcher(query: ContentQuery): Promise<ContentMatcher> {
 }
 
 async function respond(request: DocumentRequest): Promise<DocumentResult> {
-  const { task, limits: left } = request;
-  if (task.do === 'detect') return listTypes(request);
-  if (task.do === 'thread') return { unreadable: [], left, threadKeys: readOutlookThread(request.bytes) };
-  if (task.do === 'check') return checkFile(request, task.memberBytesMax);
-  if (task.do === 'text') {
+  const { task, limits } = request;
+  if (task.kind === 'detect') return listTypes(request);
+  if (task.kind === 'thread')
+    return { unreadable: [], remainingLimits: limits, threadKeys: readOutlookThread(request.bytes) };
+  if (task.kind === 'check') return checkFile(request, task.memberBytesMax);
+  if (task.kind === 'text') {
     let text = '';
     const write = (chunk: string): void => {
       text += chunk.slice(0, task.charactersMax + 1 - text.length);
     };
-    let isEnded = true;
+    let isAtLineStart = true;
     const unreadable = await readInto(request, {
       write(chunk) {
         write(chunk);
-        if (chunk !== '') isEnded = chunk.endsWith('\n');
+        if (chunk !== '') isAtLineStart = chunk.endsWith('\n');
       },
       end() {
-        if (!isEnded && text.length < task.charactersMax) write('\n');
-        isEnded = true;
+        if (!isAtLineStart && text.length < task.charactersMax) write('\n');
+        isAtLineStart = true;
       },
     });
-    return { unreadable, left, text };
+    return { unreadable, remainingLimits: limits, text };
   }
   const scans = await Promise.all(
     task.searches.map(async ({ query, found }) => (await getMatcher(query)).scan(found)),
@@ -68,13 +69,17 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
       for (const scan of scans) scan.end();
     },
   });
-  return { unreadable, left, matches: scans.map((scan) => ({ counts: scan.counts(), found: scan.found() })) };
+  return {
+    unreadable,
+    remainingLimits: limits,
+    matches: scans.map((scan) => ({ counts: scan.counts(), found: scan.found() })),
+  };
 }
 
-async function listTypes({ bytes, limits: left }: DocumentRequest): Promise<DocumentResult> {
+async function listTypes({ bytes, limits }: DocumentRequest): Promise<DocumentResult> {
   const types = new Set<string>();
   const causes = new Set<UnreadableCause>();
-  await readDocument(bytes, left, {
+  await readDocument(bytes, limits, {
     text() {},
     reportUnreadable: (cause) => void causes.add(cause),
     message: () => void causes.add('unsupported'),
@@ -83,7 +88,7 @@ async function listTypes({ bytes, limits: left }: DocumentRequest): Promise<Docu
       return isContainerType(type);
     },
   });
-  return { unreadable: [...causes], left, types: [...types] };
+  return { unreadable: [...causes], remainingLimits: limits, types: [...types] };
 }
 
 async function readInto(
@@ -110,7 +115,7 @@ async function readInto(
       sink.end();
     },
     unreadable: reportUnreadable,
-    unknownCharset: () => reportUnreadable('unsupported'),
+    reportUnknownCharset: () => reportUnreadable('unsupported'),
   };
   if (isText) await reader.text(new TextDecoder().decode(bytes), []);
   else await readFileParts(bytes, depth, reader);

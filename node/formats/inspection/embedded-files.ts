@@ -1,7 +1,7 @@
 /** Separates the files that are encoded into a plain text or a calendar from the text around them. */
 import { decodeUuencode } from '#domain/formats/mime/transfer.ts';
+import { findFilesInText } from '#domain/mail/structure/attachment-facts.ts';
 import { embedsFile } from '#domain/mail/structure/calendar-object.ts';
-import { findFilesInText } from '#domain/mail/structure/carried-files.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
 export interface SeparatedText {
@@ -41,7 +41,7 @@ export function extractEncodedFiles(source: string): SeparatedText {
   return { text, files, unreadable: /^-----BEGIN PGP MESSAGE-----/m.test(text) ? 'encrypted' : undefined };
 }
 
-/** `line` is sticky. */
+/** Returns the offset after the consecutive lines that match `line`, which must have the sticky flag. */
 function skipLines(text: string, start: number, line: RegExp): number {
   let end = start;
   for (line.lastIndex = start; line.test(text); ) end = line.lastIndex;

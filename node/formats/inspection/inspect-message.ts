@@ -57,7 +57,7 @@ export async function inspectMessage(
     const targets = findTallies(places);
     if (targets.length === 0) return;
     const searches = targets.map(([tally]) => ({ query: tally.placedQuery.query, found: tally.found() }));
-    const { matches, unreadable } = await read(document, { do: 'count', searches });
+    const { matches, unreadable } = await read(document, { kind: 'count', searches });
     for (const [i, [tally, place]] of targets.entries()) {
       const match = matches?.[i];
       if (match) tally.add(place, match.counts, match.found);
@@ -82,7 +82,7 @@ export async function inspectMessage(
     },
     document,
     longText: document,
-    unknownCharset(places) {
+    reportUnknownCharset(places) {
       this.unreadable('unsupported', places);
     },
     unreadable(cause, places) {

@@ -2,7 +2,7 @@
  * Splits a message into text, documents and unreadable parts. It parses only formats that the pipeline parses: MIME,
  * HTML, calendars, `winmail.dat`, and signed or compressed S/MIME. Documents are left to the confined process.
  *
- * The content of a part decides how it is read. Its label decides only where it counts.
+ * A part's content determines how it is read. Its Content-Type determines only where its matches count.
  */
 import { isUtf8 } from 'node:buffer';
 import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
@@ -24,8 +24,8 @@ import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import { toMeeting } from '#domain/formats/tnef/meeting.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
 import { createTnefBudget, readTnef, type TnefBudget } from '#domain/formats/tnef/read-tnef.ts';
-import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/structure/carried-files.ts';
-import { signedCmsContent } from '#domain/mail/structure/cms-structure.ts';
+import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/structure/attachment-facts.ts';
+import { extractSignedCmsContent } from '#domain/mail/structure/cms-structure.ts';
 import { cmsKindFromPrefix } from '#domain/mail/structure/protection-kind.ts';
 import type { Place, UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
@@ -49,7 +49,7 @@ import {
 import { FILE_BYTES_MAX } from './limits.ts';
 import { isSmallPicture } from './small-picture.ts';
 
-/** A part with several places, such as ciphertext, may be in any of them. */
+/** Where a part is: subject, body or attachments. There are several if this is unknown, as for ciphertext. */
 type Places = readonly Place[];
 
 interface FoundFile {
@@ -71,7 +71,7 @@ export interface PartReader {
   longText?(message: Buffer, depth: number, places: Places): Promise<void> | void;
   unreadable(cause: UnreadableCause, places: Places): void;
   /** A text may have been misread. Unlike an unreadable part, it hides no file. */
-  unknownCharset(places: Places): void;
+  reportUnknownCharset(places: Places): void;
   /** Called for each attachment, before it is read. */
   file?(file: FoundFile): Promise<void>;
 }
@@ -145,7 +145,7 @@ async function readFields(
   context: PartContext,
 ): Promise<void> {
   for (const { raw, value } of header.fields.filter(({ key }) => keys.test(key))) {
-    if (isMisdecoded(raw, value)) context.reader.unknownCharset(places);
+    if (isMisdecoded(raw, value)) context.reader.reportUnknownCharset(places);
     await context.reader.text(decodeField(value, places, context), places);
   }
 }
@@ -154,14 +154,14 @@ const decodeField = (value: string, places: Places, { reader }: PartContext): st
   decodeEncodedWords(
     value,
     (charset, bytes) => {
-      if (!isDecodable(charset, bytes)) reader.unknownCharset(places);
+      if (!isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
       return isUtf8(bytes) ? asBuffer(bytes).toString() : decodeLeniently(charset, bytes);
     },
     (charset, bytes) => {
       const text = isPlausibleCharset(charset, bytes)
         ? decodeCharset(charset, bytes)
         : decodePlainText(bytes);
-      if (text !== null && isMisdecoded(bytes, text)) reader.unknownCharset(places);
+      if (text !== null && isMisdecoded(bytes, text)) reader.reportUnknownCharset(places);
       return text;
     },
   );
@@ -171,7 +171,8 @@ function decodeFileName(entity: MimeEntity, context: PartContext): string {
   for (const key of ['content-disposition', 'content-type']) {
     const field = firstValue(entity.header, key) ?? '';
     const charset = /name\*(?:0\*)?\s*=\s*"?([^';]{1,40})'/i.exec(field)?.[1];
-    if (charset && !isDecodable(charset, percentDecode(field))) context.reader.unknownCharset(ATTACHMENTS);
+    if (charset && !isDecodable(charset, percentDecode(field)))
+      context.reader.reportUnknownCharset(ATTACHMENTS);
   }
   return decodeField(getFileName(entity), ATTACHMENTS, context);
 }
@@ -218,7 +219,7 @@ const isOpaque = ({ contentType: { value }, defects }: MimeEntity, bytes: Buffer
 
 const isSignature = (bytes: Buffer): boolean =>
   cmsKindFromPrefix(bytes) === 'signed'
-    ? signedCmsContent([bytes]) === null
+    ? extractSignedCmsContent([bytes]) === null
     : /^\s*(?:-----BEGIN PGP SIGNATURE-----|Version: 1\s*$)/.test(bytes.toString('latin1', 0, 100));
 
 function classifyPart(
@@ -316,10 +317,10 @@ async function readContent(content: Content, context: PartContext): Promise<void
       isAttached: context.isAttached || role !== 'layer',
     });
   if (/^image\/(?:png|jpeg|gif)$/.test(type)) return reader.unreadable('no-text', places);
-  // The reader gets no label, and XML often lacks a declaration of its own.
+  // The document reader does not get the Content-Type, and XML often lacks a declaration of its own.
   if (isMarkup(type) && label?.parameters.has('charset') && !readDeclaredCharset(bytes, true)) {
     const charset = label.parameters.get('charset') ?? '';
-    if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.unknownCharset(places);
+    if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
   }
   await reader.document(bytes, context.depth, places);
 }
@@ -339,7 +340,9 @@ async function readCms(
 ): Promise<void> {
   const { reader } = context;
   const inner =
-    kind === 'signed' ? (signedCmsContent([bytes]) ?? 'damaged') : await inflateCms(bytes, reader.limits);
+    kind === 'signed'
+      ? (extractSignedCmsContent([bytes]) ?? 'damaged')
+      : await inflateCms(bytes, reader.limits);
   if (typeof inner !== 'string')
     return role === 'layer'
       ? readMessageBytes(inner, context)
@@ -385,7 +388,8 @@ async function readOutlookMessage(message: OutlookMessage, context: PartContext)
     else if (isSmime && sniffMediaType(file.octets) === 'message/rfc822')
       await readMessageBytes(file.octets, context);
     else {
-      const role = isSmime ? 'layer' : file.contentId === '' ? 'attachment' : 'inline';
+      const disposition = file.contentId === '' ? 'attachment' : 'inline';
+      const role = isSmime ? 'layer' : disposition;
       await readContent({ bytes: file.octets, role, name: file.name }, context);
     }
   }
@@ -402,7 +406,7 @@ async function readText({ bytes, label }: Content, isHtml: boolean, context: Par
     const decoded = useDeclaredCharset
       ? decodeBodyText(encoded, charset, isHtml)
       : decodePlainText(encoded, isHtml);
-    if (isMisdecoded(encoded, decoded)) context.reader.unknownCharset(bodyPlaces(context));
+    if (isMisdecoded(encoded, decoded)) context.reader.reportUnknownCharset(bodyPlaces(context));
     return decoded;
   }
   if (context.reader.longText && bytes.length > TEXT_BYTES_MAX) {
@@ -415,12 +419,12 @@ async function readText({ bytes, label }: Content, isHtml: boolean, context: Par
     );
   }
   if (!isDecodable(useDeclaredCharset ? charset : readDeclaredCharset(bytes, isHtml), bytes))
-    context.reader.unknownCharset(bodyPlaces(context));
+    context.reader.reportUnknownCharset(bodyPlaces(context));
   if (isHtml) return readHtml(decode(bytes), context);
   if (isCalendarOrCard(bytes))
     return readSeparated(extractCalendarContent(decode(unfoldLines(bytes))), 'inline', context);
   const text = hasSoftLineBreaks ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);
-  // The type was recognised by the beginning alone. Padding hides nothing.
+  // The type was recognised by the beginning alone. Runs of NUL padding are ignored.
   if (text.length > STRAY_BYTES_MAX && isBinary(text) && isBinary(text.replace(/\0{16,}/g, '')))
     context.reader.unreadable('unsupported', possiblePlaces(context));
   await readSeparated(extractEncodedFiles(text), 'attachment', context);

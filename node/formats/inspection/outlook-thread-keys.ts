@@ -3,7 +3,7 @@ import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
-import { UNREAD_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
+import { UNREADABLE_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
 import { createBudgetedReader } from './document-budget.ts';
 import { createMessageLimits, FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentPort } from './port.ts';
@@ -19,8 +19,8 @@ export async function readOutlookThreadKeys(
   for (const entity of walkEntities(root)) {
     if (!isOutlookFile(entity)) continue;
     const bytes = readFileBytes(octets, entity);
-    const result = bytes && (await read({ bytes, isText: false, depth: 0 }, { do: 'thread' }));
-    for (const key of result?.threadKeys ?? [UNREAD_MESSAGE_KEY]) keys.push(key);
+    const result = bytes && (await read({ bytes, isText: false, depth: 0 }, { kind: 'thread' }));
+    for (const key of result?.threadKeys ?? [UNREADABLE_MESSAGE_KEY]) keys.push(key);
   }
   return keys;
 }

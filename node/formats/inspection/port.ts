@@ -11,11 +11,11 @@ export interface ContentSearch {
 }
 
 export type DocumentTask =
-  | { readonly do: 'count'; readonly searches: readonly ContentSearch[] }
-  | { readonly do: 'text'; readonly charactersMax: number }
-  | { readonly do: 'detect' }
-  | { readonly do: 'thread' }
-  | { readonly do: 'check'; readonly memberBytesMax: number };
+  | { readonly kind: 'count'; readonly searches: readonly ContentSearch[] }
+  | { readonly kind: 'text'; readonly charactersMax: number }
+  | { readonly kind: 'detect' }
+  | { readonly kind: 'thread' }
+  | { readonly kind: 'check'; readonly memberBytesMax: number };
 
 export interface DocumentRequest {
   readonly task: DocumentTask;
@@ -34,8 +34,8 @@ export interface DocumentRequest {
 
 export interface DocumentResult {
   readonly unreadable: readonly UnreadableCause[];
-  /** What is left of the limits. */
-  readonly left: Omit<DocumentLimits, 'depthMax'>;
+  /** The limits after subtracting what this document used. */
+  readonly remainingLimits: Omit<DocumentLimits, 'depthMax'>;
   /** For `count`: one per search, unless the process had to be stopped. */
   readonly matches?: readonly { readonly counts: ContentCounts; readonly found: FoundValues }[] | undefined;
   /** For `text`: one character more than requested, if the text goes on. */

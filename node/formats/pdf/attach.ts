@@ -46,7 +46,9 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
 export const extensionForType = (type: string): string => EXTENSIONS[type] ?? '.bin';
 /** Types that compress well. They are deflated if small enough to buffer. */
 const COMPRESSIBLE_TYPE = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
-const DEFLATED_OCTETS_MAX = 2_000_000;
+const DEFLATED_BYTES_MAX = 2_000_000;
+/** The characters that encode three bytes in base64, including the share of line breaks. */
+const BASE64_GROUP_CHARS = 4.1;
 
 /** A MIME part as a file. `fallback` is used if it has no name. */
 function toAttachedFile(
@@ -56,11 +58,12 @@ function toAttachedFile(
   fallback: string,
 ): AttachedFile {
   const type = entity.contentType.value;
-  const encoded = entity.end - entity.bodyStart;
+  const encodedBytes = entity.end - entity.bodyStart;
   return {
     name: sanitizeAttachmentName(originalName, `${fallback}${extensionForType(type)}`),
     type,
-    sizeBytes: entity.encoding === 'base64' ? Math.floor((encoded * 3) / 4.1) : encoded,
+    sizeBytes:
+      entity.encoding === 'base64' ? Math.floor((encodedBytes * 3) / BASE64_GROUP_CHARS) : encodedBytes,
     relationship: 'Unspecified',
     content: () => decodedBody(octets, entity),
   };
@@ -79,7 +82,7 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   const Subtype = file.add(name(safeMediaType(attached.type)));
   const dictionary = { Type: name('EmbeddedFile'), Subtype, Params: parameters };
   let sizeBytes: number;
-  if (COMPRESSIBLE_TYPE.test(attached.type) && attached.sizeBytes <= DEFLATED_OCTETS_MAX) {
+  if (COMPRESSIBLE_TYPE.test(attached.type) && attached.sizeBytes <= DEFLATED_BYTES_MAX) {
     const data = Buffer.concat([...attached.content()].map((chunk) => Uint8Array.from(chunk)));
     sizeBytes = data.length;
     file.stream(content, dictionary, data, true);

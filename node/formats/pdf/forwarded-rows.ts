@@ -6,7 +6,7 @@ import type { MessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
 /** Its attachments are listed in the outer message's heading. */
-export function forwardedRows(
+export function buildForwardedRows(
   { heading }: MessageContent,
   language: Language,
   labels: PdfLabels,

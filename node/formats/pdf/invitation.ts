@@ -13,7 +13,7 @@ const CHARS_MAX = 200_000;
 const TEXT_CHARS_MAX = 500;
 
 /** Returns label and value rows, or none if the text is not an invitation. */
-export function invitationRows(text: string, language: Language, labels: PdfLabels): [string, string][] {
+export function buildInvitationRows(text: string, language: Language, labels: PdfLabels): [string, string][] {
   if (text.length > CHARS_MAX) return [];
   try {
     const calendar = new ICAL.Component(ICAL.parse(text) as string | unknown[]);

@@ -11,12 +11,12 @@ import { findPartByCid, type MessageContent, readPartText } from '#domain/partne
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { allSides, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
-import { forwardedRows } from './forwarded-rows.ts';
+import { buildForwardedRows } from './forwarded-rows.ts';
 import { POINTS_PER_PIXEL } from './html/css-values.ts';
 import { htmlToBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
-import { invitationRows } from './invitation.ts';
-import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
+import { buildInvitationRows } from './invitation.ts';
+import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
 import { imagePlaceholder, MailPictures } from './mail-pictures.ts';
 import { headingTable } from './template-pages.ts';
 import { linkify, linkStyle } from './text/links.ts';
@@ -30,7 +30,7 @@ function plainTextBlocks(text: string, isFlowed: boolean, deletesSpace: boolean)
   const signature = joined.findLastIndex((line) => line.text === '-- ' || line.text === '--');
   const [body, rest] =
     signature === -1 ? [joined, []] : [joined.slice(0, signature), joined.slice(signature)];
-  return [...linesToBlocks(body, 0, BODY), ...linesToBlocks(rest, 0, { ...BODY, colour: GREY })];
+  return [...linesToBlocks(body, 0, BODY_STYLE), ...linesToBlocks(rest, 0, { ...BODY_STYLE, colour: GREY })];
 }
 
 function linesToBlocks(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
@@ -73,14 +73,14 @@ export interface MailBody {
   readonly truncatedTexts: readonly MimeEntity[];
 }
 
-/** Three hundred pages. */
+/** About three hundred pages of text. */
 const PLAIN_CHARS_MAX = 600_000;
 const PART_GAP = 10;
 /** The background of an invitation. */
 const INVITATION_BACKGROUND: Colour = [0.95, 0.96, 0.98];
 
 /** An image that is both shown and attached is stored twice, and many mail servers accept only 25 MB. */
-const DISPLAYED_IMAGES_OCTETS_MAX = 10_000_000;
+const DISPLAYED_IMAGES_BYTES_MAX = 10_000_000;
 
 export interface BodyStyle {
   readonly labels: PdfLabels;
@@ -106,7 +106,7 @@ class BodyWriter {
   readonly truncatedTexts: MimeEntity[] = [];
   readonly #octets: Octets;
   readonly #style: BodyStyle;
-  #fileOctets = 0;
+  #imageBytes = 0;
 
   constructor(octets: Octets, bodyStyle: BodyStyle) {
     this.#octets = octets;
@@ -126,7 +126,7 @@ class BodyWriter {
   }
 
   #convertText(entity: MimeEntity, content: MessageContent): Block[] {
-    const { text, isCut } = readPartText(this.#octets, entity);
+    const { text, isTruncated } = readPartText(this.#octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
       const { labels, width, height } = this.#style;
@@ -136,24 +136,24 @@ class BodyWriter {
         links: this.links,
         placeholder: (source, alt) =>
           imagePlaceholder(findPartByCid(source.trim(), content.pictures), alt, labels),
-        picture: (source) => this.pictures.find(source, content.pictures),
+        resolveImage: (source) => this.pictures.find(source, content.pictures),
       });
-      if (isCut || converted.isTruncated) this.truncatedTexts.push(entity);
+      if (isTruncated || converted.isTruncated) this.truncatedTexts.push(entity);
       return converted.blocks;
     }
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
     const truncated = text.slice(0, PLAIN_CHARS_MAX);
-    if (isCut || truncated.length < text.length) this.truncatedTexts.push(entity);
+    if (isTruncated || truncated.length < text.length) this.truncatedTexts.push(entity);
     return plainTextBlocks(truncated, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
   }
 
   #convertPicture(entity: MimeEntity): Block[] {
     if (this.pictures.shown.has(entity)) return []; // Already shown in the text.
-    this.#fileOctets += entity.end - entity.bodyStart;
-    const image = this.#fileOctets > DISPLAYED_IMAGES_OCTETS_MAX ? null : this.pictures.loadPart(entity);
+    this.#imageBytes += entity.end - entity.bodyStart;
+    const image = this.#imageBytes > DISPLAYED_IMAGES_BYTES_MAX ? null : this.pictures.loadPart(entity);
     if (image === null) {
       const remark = imagePlaceholder(entity, '', this.#style.labels);
-      return [gap(PART_GAP), paragraph([textRun(remark, { ...BODY, italic: true, colour: GREY })])];
+      return [gap(PART_GAP), paragraph([textRun(remark, { ...BODY_STYLE, italic: true, colour: GREY })])];
     }
     const size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
     return [gap(PART_GAP), { kind: 'picture', image, ...size, alt: getFileName(entity), placement: 'left' }];
@@ -161,7 +161,7 @@ class BodyWriter {
 
   #convertInvitation(entity: MimeEntity): Block[] {
     const { language, labels } = this.#style;
-    const rows = invitationRows(readPartText(this.#octets, entity).text, language, labels);
+    const rows = buildInvitationRows(readPartText(this.#octets, entity).text, language, labels);
     if (rows.length === 0) return [];
     const style = { ...PLAIN_BOX, padding: allSides(8), background: INVITATION_BACKGROUND };
     return [{ kind: 'box', tag: 'Sect', style, children: [headingTable(rows)] }, gap(PART_GAP)];
@@ -170,15 +170,15 @@ class BodyWriter {
   /** A forwarded message's heading and text below a rule, as in a mail client. */
   #convertForwarded(content: MessageContent): Block[] {
     const { language, labels } = this.#style;
-    const title = { ...BODY, sizePt: 13.5, bold: true };
+    const title = { ...BODY_STYLE, sizePt: 13.5, bold: true };
     return [
       gap(2 * PART_GAP),
-      { kind: 'rule', colour: LIGHT, width: 1 },
+      { kind: 'rule', colour: LIGHT_GREY, width: 1 },
       gap(PART_GAP),
-      paragraph([textRun(labels.forwarded, { ...BODY, sizePt: 9.5, colour: GREY })]),
+      paragraph([textRun(labels.forwarded, { ...BODY_STYLE, sizePt: 9.5, colour: GREY })]),
       paragraph([textRun(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
       gap(4),
-      headingTable(forwardedRows(content, language, labels)),
+      headingTable(buildForwardedRows(content, language, labels)),
       gap(PART_GAP),
       ...this.convert(content),
     ];
@@ -191,7 +191,7 @@ const TARGET_CHARS_MAX = 600;
 /** The list of link targets, numbered as in the text. */
 export function linkList(targets: readonly string[], labels: PdfLabels): Block[] {
   if (targets.length === 0) return [];
-  const style = { ...BODY, sizePt: 10, colour: GREY };
+  const style = { ...BODY_STYLE, sizePt: 10, colour: GREY };
   const truncateTarget = (target: string): string =>
     target.length <= TARGET_CHARS_MAX ? target : `${target.slice(0, TARGET_CHARS_MAX).toWellFormed()}…`;
   const items = targets.map((target, i) => ({
@@ -200,7 +200,7 @@ export function linkList(targets: readonly string[], labels: PdfLabels): Block[]
   }));
   return [
     gap(18),
-    { kind: 'rule', colour: LIGHT, width: 0.75 },
+    { kind: 'rule', colour: LIGHT_GREY, width: 0.75 },
     gap(6),
     paragraph([textRun(labels.links, { ...style, bold: true })], { tag: 'H2' }),
     gap(3),

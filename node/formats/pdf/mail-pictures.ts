@@ -11,9 +11,9 @@ import type { PdfImage } from './image/image.ts';
 import { readImage } from './image/read-image.ts';
 
 /** Enough for a phone photo. Larger images are only attached. */
-const PICTURE_OCTETS_MAX = 12_000_000;
+const PICTURE_BYTES_MAX = 12_000_000;
 /** All images are in memory at once. */
-export const PICTURES_OCTETS_MAX = 40_000_000;
+export const TOTAL_PICTURE_BYTES_MAX = 40_000_000;
 /** Signatures repeat their images, and a gallery has a few dozen. */
 export const PICTURES_MAX = 300;
 const DATA_URL = /^data:image\/[\w.+-]+;base64,/i;
@@ -33,23 +33,23 @@ export class MailPictures {
   find(source: string, byId: ReadonlyMap<string, MimeEntity>): PdfImage | null {
     const text = source.trim();
     if (DATA_URL.test(text))
-      return this.#cached(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
+      return this.#loadCached(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
     const entity = findPartByCid(text, byId);
     return entity === undefined ? null : this.loadPart(entity);
   }
 
   loadPart(entity: MimeEntity): PdfImage | null {
-    const image = this.#cached(entity, () => readPictureBytes(this.#octets, entity));
+    const image = this.#loadCached(entity, () => readPictureBytes(this.#octets, entity));
     if (image !== null) this.shown.add(entity);
     return image;
   }
 
-  #cached(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
+  #loadCached(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
     const cached = this.#images.get(key);
     if (cached !== undefined) return cached;
     if (this.#images.size >= PICTURES_MAX) return null;
     const octets = read();
-    const remaining = PICTURES_OCTETS_MAX - this.#sizeBytes;
+    const remaining = TOTAL_PICTURE_BYTES_MAX - this.#sizeBytes;
     const image = octets === null || octets.length > remaining ? null : readImage(octets);
     if (image !== null) this.#sizeBytes += image.octets.length + (image.mask?.length ?? 0);
     this.#images.set(key, image);
@@ -73,7 +73,7 @@ export function readPictureBytes(octets: Octets, entity: MimeEntity): Buffer | n
   let sizeBytes = 0;
   for (const chunk of decodedBody(octets, entity)) {
     sizeBytes += chunk.length;
-    if (sizeBytes > PICTURE_OCTETS_MAX) return null;
+    if (sizeBytes > PICTURE_BYTES_MAX) return null;
     chunks.push(Uint8Array.from(chunk)); // The source may reuse the chunk.
   }
   return Buffer.concat(chunks);

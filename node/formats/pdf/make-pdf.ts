@@ -25,7 +25,7 @@ import { splitIntoBatches } from './layout/batches.ts';
 import { createLayoutContext } from './layout/block.ts';
 import { contentHeight, contentWidth, PAGES_MAX, type PageFlow } from './layout/page-flow.ts';
 import { gapStrip, type LayoutContext } from './layout/strip.ts';
-import { BODY, GREY, paragraph, textRun } from './layout/styles.ts';
+import { BODY_STYLE, GREY, paragraph, textRun } from './layout/styles.ts';
 import { buildMailBody, type MailBody } from './mail-body.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
@@ -49,7 +49,7 @@ const DRAWING_MS_MAX = 40_000;
 const BUTTON_URL = /^(?:https:\/\/|http:\/\/(?:127\.0\.0\.1|\[::1\]|localhost)[:/])[\x21-\x7e]+$/;
 
 /** The drawing time spent so far on each message. */
-const drawnMs = new WeakMap<MimeEntity, number>();
+const drawingTimeMs = new WeakMap<MimeEntity, number>();
 
 export interface TextTarget {
   readonly flow: PageFlow;
@@ -67,7 +67,7 @@ export function placeBlocks(blocks: readonly Block[], target: TextTarget): boole
   let startedMs = clock();
   let isFirst = true;
   for (const batch of splitIntoBatches(blocks)) {
-    if (!isFirst && (drawnMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
+    if (!isFirst && (drawingTimeMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
     isFirst = false;
     const firstContentIndex = batch.findIndex(({ kind }) => kind !== 'gap');
     const gap = Math.max(
@@ -76,7 +76,7 @@ export function placeBlocks(blocks: readonly Block[], target: TextTarget): boole
     );
     if (!flow.place([gapStrip(gap), ...context.layOut(batch, width, node)], PAGES_MAX)) return false;
     const nowMs = clock();
-    drawnMs.set(entity, (drawnMs.get(entity) ?? 0) + nowMs - startedMs);
+    drawingTimeMs.set(entity, (drawingTimeMs.get(entity) ?? 0) + nowMs - startedMs);
     startedMs = nowMs;
   }
   return true;
@@ -125,8 +125,11 @@ function createPageStyle({ template, language, recipient, reply }: PdfRequest, {
 /** The height of the message's heading, in points. */
 export function messageHeadingHeight(request: PdfRequest, content: MessageContent, body: MailBody): number {
   const pageStyle = createPageStyle(request, content);
-  const names = formatFileList(collectAttachedFiles(request, content, body, pageStyle.labels), request);
-  return headingHeight(pageStyle, content.heading, names);
+  const attachmentList = formatFileList(
+    collectAttachedFiles(request, content, body, pageStyle.labels),
+    request,
+  );
+  return headingHeight(pageStyle, content.heading, attachmentList);
 }
 
 function* generateChunks(
@@ -148,9 +151,16 @@ function* generateChunks(
   drawCoverPage(pages, heading, request);
   // The list shares the last page, if there is one, rather than start a page of its own.
   const links = reply === null ? body.links : [];
-  const isComplete = placeMail(
+  const isComplete = placeMessage(
     pages,
-    { entity: request.entity, content, body, names: formatFileList(attached, request), printed, links },
+    {
+      entity: request.entity,
+      content,
+      body,
+      attachmentList: formatFileList(attached, request),
+      printed,
+      links,
+    },
     file,
   );
   yield* file.take();
@@ -168,26 +178,26 @@ function* generateChunks(
   );
 }
 
-interface PlacedMail {
+interface MessageToPlace {
   readonly entity: MimeEntity;
   readonly content: MessageContent;
   readonly body: MailBody;
-  readonly names: string;
+  readonly attachmentList: string;
   readonly printed: PrintedBody | null;
   readonly links: readonly Block[];
 }
 
 /** Returns false if the message was truncated, and adds a note that says so. */
-function placeMail(
+function placeMessage(
   pages: TemplatePages & { readonly document: PdfDocument },
-  mail: PlacedMail,
+  mail: MessageToPlace,
   file: PdfFile,
 ): boolean {
   const { document, context, format, labels } = pages;
-  const { entity, content, body, names, printed, links } = mail;
-  const node = drawMessageHeading(pages, content.heading, names);
+  const { entity, content, body, attachmentList, printed, links } = mail;
+  const node = drawMessageHeading(pages, content.heading, attachmentList);
   const first = document.flow.painters.length - 1;
-  const note = (text: string) => paragraph([textRun(text, { ...BODY, italic: true, colour: GREY })]);
+  const note = (text: string) => paragraph([textRun(text, { ...BODY_STYLE, italic: true, colour: GREY })]);
   let isComplete = body.truncatedTexts.length === 0;
   if (printed !== null) {
     const { scale, belowHeading, linkUrls } = printed;

@@ -18,7 +18,7 @@ import {
 } from '#domain/partners/pdf/message-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PrintPages, PrintPicture, PrintResult } from '#node/formats/render/port.ts';
-import { forwardedRows } from './forwarded-rows.ts';
+import { buildForwardedRows } from './forwarded-rows.ts';
 import {
   renderHeadingHtml,
   renderImageHtml,
@@ -28,18 +28,23 @@ import {
   sanitizeForBrowser,
 } from './html/browser-page.ts';
 import { LinkNotes } from './html/link-notes.ts';
-import { invitationRows } from './invitation.ts';
+import { buildInvitationRows } from './invitation.ts';
 import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
-import { imagePlaceholder, PICTURES_MAX, PICTURES_OCTETS_MAX, readPictureBytes } from './mail-pictures.ts';
+import {
+  imagePlaceholder,
+  PICTURES_MAX,
+  readPictureBytes,
+  TOTAL_PICTURE_BYTES_MAX,
+} from './mail-pictures.ts';
 import { makePdf, messageHeadingHeight } from './make-pdf.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 
 /** Image types that a browser displays and that cannot contain scripts. */
-const PICTURE = /^image\/(?:jpeg|png|gif|webp|bmp|avif)$/;
+const PICTURE_TYPE = /^image\/(?:jpeg|png|gif|webp|bmp|avif)$/;
 /** A heading taller than this fraction of the page gets its own page. */
-const HEADING_SHARE_MAX = 0.5;
+const HEADING_RATIO_MAX = 0.5;
 
 interface PrintableBody {
   readonly html: string;
@@ -52,13 +57,17 @@ interface PrintableBody {
 export function createMailPrinter(print: PrintPages): (request: PdfRequest) => Promise<PdfResult> {
   const printed = new WeakMap<MimeEntity, Map<string, Promise<PrintResult>>>();
 
-  function printOnce(request: PdfRequest, printable: PrintableBody, headRoom: number): Promise<PrintResult> {
+  function printOnce(
+    request: PdfRequest,
+    printable: PrintableBody,
+    headerHeight: number,
+  ): Promise<PrintResult> {
     const { entity, template, language } = request;
     const byLayout = memoised(printed, entity, () => new Map<string, Promise<PrintResult>>());
-    const key = `${template.page} ${language} ${headRoom}`;
+    const key = `${template.page} ${language} ${headerHeight}`;
     const { html, pictures } = printable;
     return memoised(byLayout, key, () =>
-      print({ html, pictures, page: PAGE_FORMATS[template.page], headRoom }),
+      print({ html, pictures, page: PAGE_FORMATS[template.page], headerHeight }),
     );
   }
 
@@ -66,9 +75,10 @@ export function createMailPrinter(print: PrintPages): (request: PdfRequest) => P
     const content = extractMessageContent(request.entity);
     if (!containsHtml(content)) return makePdf(request);
     const printable = buildPrintableBody(request.octets, content, request.language);
-    const heading = messageHeadingHeight(request, content, printable.body);
-    const belowHeading = heading <= contentHeight(PAGE_FORMATS[request.template.page]) * HEADING_SHARE_MAX;
-    const outcome = await printOnce(request, printable, belowHeading ? Math.ceil(heading) : 0);
+    const headingHeight = messageHeadingHeight(request, content, printable.body);
+    const belowHeading =
+      headingHeight <= contentHeight(PAGE_FORMATS[request.template.page]) * HEADING_RATIO_MAX;
+    const outcome = await printOnce(request, printable, belowHeading ? Math.ceil(headingHeight) : 0);
     if (outcome.kind === 'failed') {
       const rendered = makePdf(request);
       return 'refused' in rendered ? rendered : { ...rendered, fallbackReason: outcome.reason };
@@ -100,16 +110,16 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
   const pictures = new PagePictures(octets);
 
   function renderText(entity: MimeEntity, byId: MessageContent['pictures']): string {
-    const { text, isCut } = readPartText(octets, entity);
+    const { text, isTruncated } = readPartText(octets, entity);
     const rendered = isHtml(entity)
       ? sanitizeForBrowser(text, {
           links,
           linkUrls,
-          picture: (source) => pictures.resolveUrl(source, byId),
+          resolveImageUrl: (source) => pictures.resolveUrl(source, byId),
           placeholder: (source, alt) => imagePlaceholder(findPartByCid(source.trim(), byId), alt, labels),
         })
       : { html: renderTextHtml(text), isTruncated: false };
-    if (isCut || rendered.isTruncated) truncatedTexts.push(entity);
+    if (isTruncated || rendered.isTruncated) truncatedTexts.push(entity);
     return rendered.html;
   }
 
@@ -118,11 +128,11 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
     for (const part of mail.displayed) {
       if (part.kind === 'text') sections.push(renderText(part.entity, mail.pictures));
       else if (part.kind === 'invitation') {
-        const rows = invitationRows(readPartText(octets, part.entity).text, language, labels);
+        const rows = buildInvitationRows(readPartText(octets, part.entity).text, language, labels);
         if (rows.length > 0) sections.push(renderTableHtml(rows));
       } else if (part.kind === 'mail') {
         const title = part.content.heading.subject || labels.noSubject;
-        const rows = forwardedRows(part.content, language, labels);
+        const rows = buildForwardedRows(part.content, language, labels);
         sections.push(
           renderHeadingHtml(labels.forwarded, title) + renderTableHtml(rows),
           ...renderSections(part.content),
@@ -173,9 +183,9 @@ class PagePictures {
 
   #register(entity: MimeEntity): string | null {
     const type = entity.contentType.value;
-    if (!PICTURE.test(type) || this.all.length >= PICTURES_MAX) return null;
+    if (!PICTURE_TYPE.test(type) || this.all.length >= PICTURES_MAX) return null;
     const octets = readPictureBytes(this.#octets, entity);
-    if (octets === null || this.#sizeBytes + octets.length > PICTURES_OCTETS_MAX) return null;
+    if (octets === null || this.#sizeBytes + octets.length > TOTAL_PICTURE_BYTES_MAX) return null;
     this.#sizeBytes += octets.length;
     this.shown.add(entity);
     const name = `picture-${this.all.length + 1}`;

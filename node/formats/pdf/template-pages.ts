@@ -19,7 +19,7 @@ import { contentWidth, type PageFormat } from './layout/page-flow.ts';
 import type { Painter } from './layout/painter.ts';
 import { fillLines, type Line, prepareParagraph } from './layout/paragraph.ts';
 import { gapStrip, type LayoutContext, type Strip, totalHeight } from './layout/strip.ts';
-import { BODY, GREY, LIGHT, paragraph, parseTemplateColour, textRun } from './layout/styles.ts';
+import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, parseTemplateColour, textRun } from './layout/styles.ts';
 import type { PdfButton, PdfRequest } from './port.ts';
 import { linkify, toSafeLinkUrl } from './text/links.ts';
 import { gap, type TextStyle } from './text/model.ts';
@@ -29,7 +29,7 @@ const LOGO_WIDTH_MAX = 170;
 const LOGO_HEIGHT_MAX = 54;
 const BAR_HEIGHT = 7;
 const BUTTON_HEIGHT = 42;
-const FOOTER: TextStyle = { ...BODY, sizePt: 7.5, colour: GREY };
+const FOOTER: TextStyle = { ...BODY_STYLE, sizePt: 7.5, colour: GREY };
 /** These fit into the bottom margin. A longer footer is printed in full on the cover. */
 const FOOTER_LINES_MAX = 3;
 const FOOTER_LINE_HEIGHT = 9;
@@ -60,13 +60,16 @@ export function drawCoverPage(
   const node = startTemplatePage(pages, labels.cover, accent);
   const blocks: Block[] = [
     ...letterhead(template),
-    paragraph([textRun(fillText(coverTitle, values), { ...BODY, sizePt: 23, bold: true, colour: accent })], {
-      tag: 'H1',
-    }),
+    paragraph(
+      [textRun(fillText(coverTitle, values), { ...BODY_STYLE, sizePt: 23, bold: true, colour: accent })],
+      {
+        tag: 'H1',
+      },
+    ),
     gap(14),
     ...toParagraphs(fillText(text, values)),
     gap(18),
-    { kind: 'rule', colour: LIGHT, width: 1 },
+    { kind: 'rule', colour: LIGHT_GREY, width: 1 },
     gap(10),
     headingTable([
       [labels.from, heading.from],
@@ -91,11 +94,11 @@ export function drawCoverPage(
 /** The gap below the message heading. */
 const HEADING_GAP = 12;
 
-/** Starts a new page with the subject and addresses. `attached` lists the attachments. */
+/** Starts a new page with the subject and addresses. `attachmentList` names the attachments. */
 export function drawMessageHeading(
   pages: TemplatePages,
   heading: MessageHeading,
-  attached: string,
+  attachmentList: string,
 ): StructureNode {
   const { document, values, format, context } = pages;
   document.flow.startPage();
@@ -106,7 +109,7 @@ export function drawMessageHeading(
     y: 0,
     children: [],
   });
-  const strips = context.layOut(headingBlocks(pages, heading, attached), contentWidth(format), node);
+  const strips = context.layOut(headingBlocks(pages, heading, attachmentList), contentWidth(format), node);
   document.flow.place([...strips, gapStrip(HEADING_GAP)]);
   return node;
 }
@@ -115,9 +118,9 @@ export function drawMessageHeading(
 export function headingHeight(
   pages: Omit<TemplatePages, 'document'>,
   heading: MessageHeading,
-  attached: string,
+  attachmentList: string,
 ): number {
-  const blocks = headingBlocks(pages, heading, attached);
+  const blocks = headingBlocks(pages, heading, attachmentList);
   const strips = pages.context.layOut(blocks, contentWidth(pages.format), new StructureNode('Part'));
   return totalHeight(strips) + HEADING_GAP;
 }
@@ -125,26 +128,26 @@ export function headingHeight(
 function headingBlocks(
   { template, labels, values }: Pick<TemplatePages, 'template' | 'labels' | 'values'>,
   heading: MessageHeading,
-  attached: string,
+  attachmentList: string,
 ): Block[] {
-  const title = { ...BODY, sizePt: 17, bold: true, colour: parseTemplateColour(template.accent) };
+  const title = { ...BODY_STYLE, sizePt: 17, bold: true, colour: parseTemplateColour(template.accent) };
   const rows: [string, string][] = [
     [labels.from, heading.from],
     [labels.to, heading.to],
     [labels.cc, heading.cc],
     [labels.date, values.date],
-    [labels.attachments, attached],
+    [labels.attachments, attachmentList],
   ];
   return [
     paragraph([textRun(values.subject, title)], { tag: 'H1' }),
     gap(8),
     headingTable(rows),
     gap(8),
-    { kind: 'rule', colour: LIGHT, width: 1 },
+    { kind: 'rule', colour: LIGHT_GREY, width: 1 },
   ];
 }
 
-/** `below` follows the button. */
+/** Draws the page with the reply button. The blocks in `below` are placed under the button. */
 export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: readonly Block[] = []): void {
   const { document, template, labels, values, format } = pages;
   const { lastTitle, last, replyButton, replyHint } = reply.opensMessage
@@ -153,7 +156,7 @@ export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: read
   const accent = parseTemplateColour(template.accent);
   const node = startTemplatePage(pages, fillText(lastTitle, values), accent);
   const width = contentWidth(format);
-  const title = { ...BODY, sizePt: 20, bold: true, colour: accent };
+  const title = { ...BODY_STYLE, sizePt: 20, bold: true, colour: accent };
   const before: Block[] = [
     ...letterhead(template),
     paragraph([textRun(fillText(lastTitle, values), title)], { tag: 'H1' }),
@@ -161,7 +164,7 @@ export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: read
     ...toParagraphs(fillText(last, values)),
   ];
   const after: Block[] = [
-    paragraph([textRun(fillText(replyHint, values), { ...BODY, sizePt: 9.5, colour: GREY })]),
+    paragraph([textRun(fillText(replyHint, values), { ...BODY_STYLE, sizePt: 9.5, colour: GREY })]),
     ...below,
   ];
   document.flow.place([
@@ -196,7 +199,7 @@ export function drawFooters(pages: TemplatePages): void {
   painters.forEach((painter, i) => {
     const number = firstLine(context, `${labels.page} ${i + 1} / ${painters.length}`, FOOTER, 200);
     painter.artifact(() => {
-      painter.rectangle(margin.left, y - 4, contentWidth(format), 0.5, LIGHT);
+      painter.rectangle(margin.left, y - 4, contentWidth(format), 0.5, LIGHT_GREY);
       if (number) drawLine(painter, number, format.width - margin.right - number.width, y);
       for (const [row, line] of shown.entries()) {
         const top = y + row * FOOTER_LINE_HEIGHT;
@@ -223,7 +226,7 @@ function startTemplatePage(
 function letterhead({ logo, company, accent }: PdfTemplate): Block[] {
   const image = logo === null ? null : readImage(Buffer.from(logo));
   if (image === null) {
-    const style = { ...BODY, sizePt: 13, bold: true, colour: parseTemplateColour(accent) };
+    const style = { ...BODY_STYLE, sizePt: 13, bold: true, colour: parseTemplateColour(accent) };
     return company === '' ? [] : [gap(6), paragraph([textRun(company, style)]), gap(44)];
   }
   const scale = Math.min(LOGO_WIDTH_MAX / image.width, LOGO_HEIGHT_MAX / image.height);
@@ -234,16 +237,16 @@ function letterhead({ logo, company, accent }: PdfTemplate): Block[] {
 function toParagraphs(text: string): Block[] {
   return text
     .split(/\n\s*\n/)
-    .flatMap((part): Block[] => [gap(9), paragraph([textRun(part.trim(), { ...BODY, sizePt: 12 })])])
+    .flatMap((part): Block[] => [gap(9), paragraph([textRun(part.trim(), { ...BODY_STYLE, sizePt: 12 })])])
     .slice(1);
 }
 
 /** Rows with an empty value are omitted. */
 export function headingTable(rows: readonly (readonly [string, string])[]): Block {
-  const label = { ...BODY, sizePt: 9.5, colour: GREY };
+  const label = { ...BODY_STYLE, sizePt: 9.5, colour: GREY };
   // A character is about half as wide as the font size.
   const widestLabel = Math.max(...rows.map(([name]) => name.length)) * 5.2 + 12;
-  const value = { ...BODY, sizePt: 10.5 };
+  const value = { ...BODY_STYLE, sizePt: 10.5 };
   const cell = (text: string, isHeader: boolean): Cell => ({
     // Keep the value next to its label, even if it starts with a right-to-left name.
     children: [{ ...paragraph([textRun(text, isHeader ? label : value)]), direction: 'ltr' }],
@@ -271,7 +274,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
 
 function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, address: string): Strip {
   const { context, template, format } = pages;
-  const style = { ...BODY, sizePt: 14, bold: true, colour: WHITE };
+  const style = { ...BODY_STYLE, sizePt: 14, bold: true, colour: WHITE };
   const line = firstLine(context, text, style, contentWidth(format) - 40);
   const width = Math.min(contentWidth(format), (line?.width ?? 0) + 56);
   const link = node.add('Link');

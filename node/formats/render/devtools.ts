@@ -27,7 +27,7 @@ export class DevTools {
   #nextId = 1;
   #closeError: Error | null = null;
   /** The page's session, once attached. */
-  session: string | null = null;
+  sessionId: string | null = null;
 
   constructor(out: Writable, input: Readable) {
     this.#out = out;
@@ -42,7 +42,7 @@ export class DevTools {
       if (this.#closeError) return reject(this.#closeError);
       const id = this.#nextId++;
       this.#calls.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      const session = this.session === null ? {} : { sessionId: this.session };
+      const session = this.sessionId === null ? {} : { sessionId: this.sessionId };
       this.#out.write(`${JSON.stringify({ id, method, params, ...session })}\0`);
     });
   }

@@ -16,7 +16,7 @@ export interface PrintRequest {
   readonly pictures: readonly PrintPicture[];
   readonly page: PageFormat;
   /** The space to leave at the top of the first page, in points. */
-  readonly headRoom: number;
+  readonly headerHeight: number;
 }
 
 export type PrintResult =

@@ -46,7 +46,7 @@ export async function printPage(devTools: DevTools, request: PrintRequest): Prom
     targetId,
     flatten: true,
   });
-  devTools.session = attached.sessionId;
+  devTools.sessionId = attached.sessionId;
   const width = request.page.width - request.page.margin.left - request.page.margin.right;
   const viewportWidth = Math.round(width * PIXELS_PER_POINT);
   interceptRequests(devTools, request);
@@ -73,12 +73,12 @@ export async function printPage(devTools: DevTools, request: PrintRequest): Prom
 }
 
 /** The maximum image height, which must also fit below the heading on the first page. */
-const pictureHeight = ({ page: { height, margin }, headRoom }: PrintRequest): number =>
-  height - margin.top - margin.bottom - headRoom - IMAGE_MARGIN;
+const maxImageHeight = ({ page: { height, margin }, headerHeight }: PrintRequest): number =>
+  height - margin.top - margin.bottom - headerHeight - IMAGE_MARGIN;
 
 function interceptRequests(devTools: DevTools, request: PrintRequest): void {
   const { html, pictures } = request;
-  const style = `:root { --page: ${pictureHeight(request)}pt }${STYLE}`;
+  const style = `:root { --page: ${maxImageHeight(request)}pt }${STYLE}`;
   const page = `<!doctype html><meta charset="utf-8"><style>${style}</style>${html}`;
   const responses = new Map<string, { type: string; body: Buffer }>([
     [PAGE_URL, { type: 'text/html; charset=utf-8', body: Buffer.from(page, 'utf8') }],
@@ -116,25 +116,28 @@ async function setPageLayout(
   scale: number,
 ): Promise<void> {
   const { width, height, margin } = request.page;
-  const { headRoom } = request;
-  const points = (...values: number[]): string => values.map((v) => `${(v * scale).toFixed(3)}pt`).join(' ');
+  const { headerHeight } = request;
+  const formatPoints = (...values: number[]): string =>
+    values.map((value) => `${(value * scale).toFixed(3)}pt`).join(' ');
   const rule =
-    `:root { --page: ${points(pictureHeight(request))} }\n` +
-    `@page { size: ${points(width, height)} !important; margin: ${points(margin.top, margin.right, margin.bottom, margin.left)} !important }\n` +
-    (headRoom > 0 ? `@page :first { margin-top: ${points(margin.top + headRoom)} !important }` : '');
+    `:root { --page: ${formatPoints(maxImageHeight(request))} }\n` +
+    `@page { size: ${formatPoints(width, height)} !important; margin: ${formatPoints(margin.top, margin.right, margin.bottom, margin.left)} !important }\n` +
+    (headerHeight > 0
+      ? `@page :first { margin-top: ${formatPoints(margin.top + headerHeight)} !important }`
+      : '');
   const { styleSheetId } = await devTools.call<{ styleSheetId: string }>('CSS.createStyleSheet', { frameId });
   await devTools.call('CSS.setStyleSheetText', { styleSheetId, text: rule });
 }
 
 async function readPdf(devTools: DevTools, { page }: PrintRequest, scale: number): Promise<Uint8Array> {
-  const inches = (points: number): number => (points * scale) / POINTS_PER_INCH;
+  const toInches = (points: number): number => (points * scale) / POINTS_PER_INCH;
   const { stream } = await devTools.call<{ stream: string }>('Page.printToPDF', {
     printBackground: true,
     preferCSSPageSize: true,
     generateTaggedPDF: true,
     transferMode: 'ReturnAsStream',
-    paperWidth: inches(page.width),
-    paperHeight: inches(page.height),
+    paperWidth: toInches(page.width),
+    paperHeight: toInches(page.height),
   });
   const chunks: Buffer[] = [];
   let sizeBytes = 0;

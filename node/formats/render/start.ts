@@ -31,14 +31,14 @@ const requestSchema = z.strictObject({
     height: points.positive(),
     margin: z.strictObject({ top: points, right: points, bottom: points, left: points }),
   }),
-  headRoom: points,
+  headerHeight: points,
 });
 
 const PROBE: PrintRequest = {
   html: '<p>probe</p>',
   pictures: [],
   page: { width: 200, height: 200, margin: { top: 0, right: 0, bottom: 0, left: 0 } },
-  headRoom: 0,
+  headerHeight: 0,
 };
 
 export const start: StartProcess = async ({ settings, layout, log }) => {

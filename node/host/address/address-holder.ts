@@ -13,7 +13,7 @@ import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { respondsToHttp } from '#node/platform/ipc/is-listening.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import { localAddresses, presentAddresses } from '#node/platform/service-address/local-addresses.ts';
+import { filterAssignedAddresses, localAddresses } from '#node/platform/service-address/local-addresses.ts';
 import type { AddressPlan, HealthLevel, Heartbeat, HelperState } from './address-port.ts';
 import { managedConfig } from './keepalived-config.ts';
 import { findKeepalived, type Keepalived, startKeepalived } from './keepalived-process.ts';
@@ -39,7 +39,7 @@ export function vrrpPriority(
 /** Connects only to this machine. */
 async function acceptsMail(health: AddressPlan['health']): Promise<boolean> {
   const isLocal =
-    isLoopback(health.address) || presentAddresses([health.address], localAddresses()).length > 0;
+    isLoopback(health.address) || filterAssignedAddresses([health.address], localAddresses()).length > 0;
   return isLocal && respondsToHttp(health, '/readyz', CHECK_TIMEOUT_MS);
 }
 
@@ -105,7 +105,7 @@ export class AddressHolder {
     if (running?.failure) return this.#release({ code: 'keepalived-failed', detail: running.failure });
     if (running && (running.hasLostInterface || !isDeepStrictEqual(running.addresses, placement.addresses)))
       return this.#release(null);
-    const [present] = presentAddresses(plan.addresses, local);
+    const [present] = filterAssignedAddresses(plan.addresses, local);
     this.#setPriority(vrrpPriority(healthLevel, present !== undefined, plan.priority), healthLevel);
     const config = managedConfig(plan, placement, this.#priorityFile);
     const sinceStartMs = performance.now() - this.#startedAtMs;

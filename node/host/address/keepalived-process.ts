@@ -64,19 +64,19 @@ export function startKeepalived(
   addresses: readonly LocalAddress[],
   initialConfig: string,
 ): Keepalived {
-  const file = join(folder, 'keepalived.conf');
-  const pid = join(folder, 'keepalived.pid');
-  const vrrpPid = join(folder, 'vrrp.pid');
+  const configFile = join(folder, 'keepalived.conf');
+  const pidFile = join(folder, 'keepalived.pid');
+  const vrrpPidFile = join(folder, 'vrrp.pid');
   let config = initialConfig;
   let failure: string | null = null;
   let lastLine = '';
   let isStarted = false;
   let hasLostInterface = false;
   replaceFile(addressListPath(folder), JSON.stringify(addresses));
-  replaceFile(file, config, 0o644);
-  for (const stale of [pid, vrrpPid]) rmSync(stale, { force: true });
+  replaceFile(configFile, config, 0o644);
+  for (const stale of [pidFile, vrrpPidFile]) rmSync(stale, { force: true });
   const options = ['--dont-fork', '--dont-respawn', '--vrrp', '--log-console', '--no-syslog'];
-  const files = [`--use-file=${file}`, `--pid=${pid}`, `--vrrp_pid=${vrrpPid}`];
+  const files = [`--use-file=${configFile}`, `--pid=${pidFile}`, `--vrrp_pid=${vrrpPidFile}`];
   // With the parent-death signal, keepalived releases the addresses even if this process is killed. In the package
   // systemd ensures that, and its sandbox does not allow setpriv.
   const [command, ...args] = [...(isPackaged() ? [] : ['setpriv', '--pdeathsig', 'TERM']), program];
@@ -113,7 +113,7 @@ export function startKeepalived(
     configure(next) {
       if (next === config || !isStarted) return; // Until it has started, SIGHUP would end it.
       config = next;
-      replaceFile(file, config, 0o644);
+      replaceFile(configFile, config, 0o644);
       child.kill('SIGHUP');
     },
     async stop() {

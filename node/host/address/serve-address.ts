@@ -54,14 +54,14 @@ function prepareFolder(folder: string): void {
 
 async function listenOnSocket(folder: string, user: string | undefined, server: Server): Promise<void> {
   const path = join(folder, 'address.sock');
-  const id = spawnSync('id', ['-u', ...(user === undefined ? [] : ['--', user])], { encoding: 'utf8' });
-  if (id.status !== 0) throw new SettingsError(`--user: there is no user ${user}.`);
+  const idResult = spawnSync('id', ['-u', ...(user === undefined ? [] : ['--', user])], { encoding: 'utf8' });
+  if (idResult.status !== 0) throw new SettingsError(`--user: there is no user ${user}.`);
   if (await isListening({ path })) throw new SettingsError(`Another helper is listening on ${path}.`);
   rmSync(path, { force: true });
   const umask = process.umask(0o077);
   await once(server.listen(path), 'listening');
   process.umask(umask);
-  chownSync(path, Number(id.stdout), -1);
+  chownSync(path, Number(idResult.stdout), -1);
   console.log(`Start the gateway with SEALGATE_ADDRESS_SOCKET=${path}`);
 }
 

@@ -61,13 +61,13 @@ function readResolverLink(root: string): string | null {
 }
 
 /**
- * Returns the plan (`forward`) and its rollback (`back`), without side effects. Rejects with NetworkRefusal if
+ * Returns the plan and its rollback, without side effects. Rejects with NetworkRefusal if
  * the change would not persist or could not be undone.
  */
 export async function planChange(
   root: string,
   change: NetworkChange,
-): Promise<{ forward: NetworkPlan; back: NetworkPlan }> {
+): Promise<{ plan: NetworkPlan; rollback: NetworkPlan }> {
   const { interfaces } = await readNetwork(root);
   const links = change.interfaces ?? [];
   for (const link of links) validateLink(link, interfaces);
@@ -100,8 +100,8 @@ export async function planChange(
   });
   const names = links.map(({ name }) => name);
   return {
-    forward: { files, hostname: change.hostname ?? null, services, links: names },
-    back: {
+    plan: { files, hostname: change.hostname ?? null, services, links: names },
+    rollback: {
       files: Object.fromEntries(Object.keys(files).map((path) => [path, readCurrent(path)])),
       hostname: change.hostname ? hostname() : null,
       services,

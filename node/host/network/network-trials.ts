@@ -23,6 +23,7 @@ const RESPONSE_GRACE_MS = 1000; // Lets the gateway record the action and respon
 const UNDO_RETRY_MS = 15_000; // systemd refuses to start a service more than five times in ten seconds.
 
 interface SavedState {
+  /** The trial in progress. `back` is its rollback plan. */
   readonly open: { readonly id: string; readonly change: NetworkChange; readonly back: NetworkPlan } | null;
   readonly last: EndedTrial | null;
 }
@@ -54,14 +55,14 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
     return this.#lock.run(async () => {
       if (this.#state.open)
         throw new NetworkRefusal('Another change is awaiting confirmation. Keep it or revert it first.');
-      const { forward, back } = await planChange(this.#root, change);
-      this.#save({ ...this.#state, open: { id, change, back } });
+      const { plan, rollback } = await planChange(this.#root, change);
+      this.#save({ ...this.#state, open: { id, change, back: rollback } });
       this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
       this.#deadlineMs = performance.now() + seconds * 1000;
       this.#schedule(RESPONSE_GRACE_MS, async () => {
         try {
-          await applyPlan(this.#root, forward);
+          await applyPlan(this.#root, plan);
           await waitUntilApplied(this.#root, change);
         } catch (error) {
           return this.#undo('failed', (error as Error).message);
@@ -78,7 +79,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       this.#requireOpenTrial(id);
       if (this.#stage !== 'waits')
         throw new NetworkRefusal('The change is not in effect yet. Wait a moment.');
-      this.#end('kept', '');
+      this.#finish('kept', '');
     });
   }
 
@@ -102,30 +103,30 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       );
   }
 
-  async #undo(end: EndedTrial['end'], problem = ''): Promise<void> {
+  async #undo(outcome: EndedTrial['end'], problem = ''): Promise<void> {
     const { open } = this.#state;
     if (!open) return;
     this.#stage = 'undoing';
     try {
       await applyPlan(this.#root, open.back);
-      this.#end(end, problem);
+      this.#finish(outcome, problem);
     } catch (error) {
       this.#log.error(
         { trial: open.id, error: (error as Error).message },
         'network rollback failed; will retry',
       );
-      this.#schedule(UNDO_RETRY_MS, () => this.#undo(end, problem));
+      this.#schedule(UNDO_RETRY_MS, () => this.#undo(outcome, problem));
     }
   }
 
-  #end(end: EndedTrial['end'], problem: string): void {
+  #finish(outcome: EndedTrial['end'], problem: string): void {
     const id = this.#state.open?.id ?? '';
-    this.#save({ open: null, last: { id, end, problem, atMs: Date.now() } });
+    this.#save({ open: null, last: { id, end: outcome, problem, atMs: Date.now() } });
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#log.warn(
-      { trial: id, end, problem },
-      end === 'kept' ? 'network change confirmed' : 'network change rolled back',
+      { trial: id, end: outcome, problem },
+      outcome === 'kept' ? 'network change confirmed' : 'network change rolled back',
     );
   }
 

@@ -89,10 +89,13 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
   const file = findNetworkFile(root, link.ifindex);
   const text = file === null ? '' : readOrEmpty(join(root, file));
   const isUnmanaged = file === null && addresses.length > 0;
-  const isSpecial =
+  const hasSpecialSettings =
     link.master !== undefined ||
     SPECIAL_SETTINGS.test(text) ||
     linkRoutes.some((route) => isStatic(route) && !route.gateway);
+  let fixedBy: LinkState['fixedBy'] = null;
+  if (hasSpecialSettings) fixedBy = 'special';
+  else if (isUnmanaged) fixedBy = 'unmanaged';
   return {
     name: link.ifname,
     mac: link.address ?? '',
@@ -110,7 +113,7 @@ function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]):
         !isStatic(route) && route.gateway ? [`${route.dst} via ${route.gateway}`] : [],
       ),
     ],
-    fixedBy: isSpecial ? 'special' : isUnmanaged ? 'unmanaged' : null,
+    fixedBy,
   };
 }
 

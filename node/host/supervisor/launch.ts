@@ -84,7 +84,9 @@ export function launchUnit(request: LaunchRequest): LaunchedProcess {
         kill();
       }
     });
-    connection.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
+    connection.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.syscall === 'connect') onFault(error);
+    });
     connection.on('end', () => connection.destroy());
     connection.on('close', () => {
       if (pid === null && retriesLeft > 0)

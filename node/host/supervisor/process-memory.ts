@@ -31,10 +31,10 @@ export function heapOptions(name: ProcessName): string[] {
 }
 
 /** These handle no messages, so they can use slower allocator settings that save 5 MB when idle. */
-const OFF_MAIL_PATH: readonly ProcessName[] = ['web', 'fetch', 'validate'];
+const NON_MAIL_PROCESSES: readonly ProcessName[] = ['web', 'fetch', 'validate'];
 
 /** These allocate and free a 64 KB block for every step of a large message. */
-const ON_MAIL_PATH: readonly ProcessName[] = ['receive', 'protect', 'send'];
+const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
 
 /**
  * Blocks above the mmap threshold are returned to the system at once instead of fragmenting the heap (mallopt(3)), and
@@ -42,9 +42,9 @@ const ON_MAIL_PATH: readonly ProcessName[] = ['receive', 'protect', 'send'];
  * encrypting them.
  */
 export function mallocOptions(name: ProcessName): NodeJS.ProcessEnv {
-  if (ON_MAIL_PATH.includes(name))
+  if (MAIL_PROCESSES.includes(name))
     return { MALLOC_MMAP_THRESHOLD_: `${256 * 1024}`, MALLOC_TRIM_THRESHOLD_: `${16 * 1024 * 1024}` };
-  return OFF_MAIL_PATH.includes(name) ? { MALLOC_MMAP_THRESHOLD_: `${72 * 1024}` } : {};
+  return NON_MAIL_PROCESSES.includes(name) ? { MALLOC_MMAP_THRESHOLD_: `${72 * 1024}` } : {};
 }
 
 /**
@@ -67,7 +67,7 @@ export function processEnvironment(
     NODE_COMPILE_CACHE: USES_COMPILE_CACHE && !isSandboxed ? join(layout.root, 'cache', name) : undefined,
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each pool thread keeps freed chunks of large messages in its own arena, 25 MB more at the peak.
-    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (OFF_MAIL_PATH.includes(name) ? '1' : '2'),
+    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (NON_MAIL_PROCESSES.includes(name) ? '1' : '2'),
     MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? malloc.MALLOC_MMAP_THRESHOLD_,
     MALLOC_TRIM_THRESHOLD_: process.env.MALLOC_TRIM_THRESHOLD_ ?? malloc.MALLOC_TRIM_THRESHOLD_,
     NODE_NO_WARNINGS: '1',

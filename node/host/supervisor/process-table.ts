@@ -19,8 +19,8 @@ import { isListening, respondsToHttp } from '#node/platform/ipc/is-listening.ts'
 import { isLocked, readLockHolder } from './process-lock.ts';
 
 interface ProcessRow {
-  /** Which part of mail flow stops without it (`beside`: none). Readiness requires every `accept` process. */
-  readonly need: 'accept' | 'deliver' | 'beside';
+  /** Which part of mail flow stops without it (`auxiliary`: none). Readiness requires every `accept` process. */
+  readonly mailFlowRole: 'accept' | 'deliver' | 'auxiliary';
   /** Whether it is enabled. If absent, it always runs. */
   isEnabled?(settings: Settings, layout: Layout): boolean;
   /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
@@ -45,56 +45,56 @@ function hasSeparateServer(layout: Layout): boolean {
 }
 
 const PROCESS_TABLE = {
-  ledger: { need: 'accept', permissions: null, probe: socketProbe('ledgerSocket') },
+  ledger: { mailFlowRole: 'accept', permissions: null, probe: socketProbe('ledgerSocket') },
   /** Before `keys`, which calls it. */
   hsm: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ hsm }) => hsm !== undefined,
     permissions: null, // It loads a vendor's library.
     probe: socketProbe('hsmSocket'),
   },
-  keys: { need: 'accept', permissions: null, probe: socketProbe('keysSocket') },
+  keys: { mailFlowRole: 'accept', permissions: null, probe: socketProbe('keysSocket') },
   /** Runs once this gateway has created or joined a cluster. */
   peer: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: (_, layout) => existsSync(layout.clusterFile),
     permissions: null,
     probe: socketProbe('shadowSocket'),
   },
   /** Runs only in demo mode (`tryOut`). */
   mailbox: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ tryOut }) => tryOut,
     permissions: null,
     probe: socketProbe('mailboxSocket'),
   },
   send: {
-    need: 'deliver',
+    mailFlowRole: 'deliver',
     permissions: sendPermissions,
     probe: (_, layout) => isAlive(layout.sendHeartbeatSocket),
   },
   protect: {
-    need: 'accept',
+    mailFlowRole: 'accept',
     permissions: null,
     probe: (_, layout) => isAlive(layout.protectHeartbeatSocket),
   },
-  fetch: { need: 'beside', permissions: null, probe: socketProbe('fetchSocket') },
-  validate: { need: 'deliver', permissions: null, probe: socketProbe('validateSocket') },
+  fetch: { mailFlowRole: 'auxiliary', permissions: null, probe: socketProbe('fetchSocket') },
+  validate: { mailFlowRole: 'deliver', permissions: null, probe: socketProbe('validateSocket') },
   render: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ render }) => render !== undefined,
     permissions: null, // It spawns Chromium.
     probe: socketProbe('renderSocket'),
   },
-  web: { need: 'beside', permissions: null, probe: socketProbe('webSocket') },
+  web: { mailFlowRole: 'auxiliary', permissions: null, probe: socketProbe('webSocket') },
   portal: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ portal }) => portal !== undefined,
     permissions: portalPermissions,
     probe: portProbe('portal'),
   },
   webmail: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ webmail, hasDemoWebmail }, layout) =>
       webmail !== undefined || (hasDemoWebmail === true && !hasSeparateServer(layout)),
     permissions: null, // It spawns a sandboxed process for each session.
@@ -104,13 +104,13 @@ const PROCESS_TABLE = {
     },
   },
   publish: {
-    need: 'beside',
+    mailFlowRole: 'auxiliary',
     isEnabled: ({ publish }) => publish !== undefined,
     permissions: publishPermissions,
     probe: portProbe('publish'),
   },
   receive: {
-    need: 'accept',
+    mailFlowRole: 'accept',
     permissions: receivePermissions,
     probe: async ({ receive, health }) => {
       const probes = receive.listeners.map(({ address, port }) => isListening({ host: address, port }));
@@ -126,7 +126,7 @@ export const PROCESS_NAMES = Object.keys(PROCESS_TABLE) as readonly ProcessName[
 
 const getRow = (name: ProcessName): ProcessRow => PROCESS_TABLE[name];
 
-export const getMailFlowRole = (name: ProcessName): ProcessRow['need'] => getRow(name).need;
+export const getMailFlowRole = (name: ProcessName): ProcessRow['mailFlowRole'] => getRow(name).mailFlowRole;
 
 export const isProcessEnabled = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
   getRow(name).isEnabled?.(settings, layout) ?? true;

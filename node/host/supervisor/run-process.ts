@@ -8,10 +8,10 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
-import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
-import { isAbandoned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
+import { isOrphaned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { claimProcess, DataFolderInUseError } from './claim-data-folder.ts';
 import { isLocked, readLockHolder } from './process-lock.ts';
 import type { ProcessName } from './process-table.ts';
@@ -80,7 +80,7 @@ async function startProcess(
 ): Promise<void> {
   // Checked once: if the supervisor dies during start-up, the next one must wait for this process, not refuse to start.
   const supervised = isSupervised();
-  if (isAbandoned()) process.exit(1);
+  if (isOrphaned()) process.exit(1);
   // If the supervisor dies, its processes must neither carry on alone nor block their successors.
   let stop = (): void => process.exit(1);
   void link?.lost.then(() => {
@@ -109,13 +109,13 @@ async function startProcess(
       context.log.fatal({ error: error.message }, 'cannot start');
       process.exit(1); // Not a fault of the program, so no stack trace. The supervisor tries again.
     }
-    const { portProblem } = await import('#node/platform/config/start-problem.ts');
-    const problem = portProblem(error, context.settings);
+    const { describePortProblem } = await import('#node/platform/config/start-problem.ts');
+    const problem = describePortProblem(error, context.settings);
     throw problem === null ? error : new SettingsError(problem);
   });
   stop = stopOnSignals(running, context);
   void link?.report('ready');
-  releaseMemoryWhenIdle(AFTER_START_MS);
+  releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
 }
 
 /** Demo mode runs its own server, so `sealgate webmail` beside it has nothing to do. */
@@ -136,7 +136,7 @@ export async function runSupervisor(args: string[]): Promise<void> {
   if (isWebmailOnly(context.layout)) {
     const { superviseWebmail } = await import('./webmail-supervisor.ts');
     stopOnSignals(await superviseWebmail(context, args), context);
-    releaseMemoryWhenIdle(AFTER_START_MS);
+    releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
     return;
   }
   const { checkExtensions } = await import('#node/formats/extensions/check-extensions.ts');
@@ -148,7 +148,7 @@ export async function runSupervisor(args: string[]): Promise<void> {
   };
   const { superviseGateway } = await import('./supervisor.ts');
   stopOnSignals(await superviseGateway(context, args, readSettings), context);
-  releaseMemoryWhenIdle(AFTER_START_MS);
+  releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
 }
 
 /** Logs a problem that the operator can solve, and exits. Any other error is thrown again. */

@@ -69,19 +69,19 @@ function isAffected(name: ProcessName, before: Settings, after: Settings): boole
 /** Restarts processes and tracks the settings that each one runs with. */
 function createRestarter(
   { settings: initialSettings, layout }: ProcessContext,
-  supervised: SupervisorState,
+  supervisor: SupervisorState,
   isClosed: () => boolean,
 ) {
-  const { processes } = supervised;
+  const { processes } = supervisor;
   const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, initialSettings]));
   const isSupervised = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
   return {
     /** Throws with a message for the operator. */
     read(): Settings {
-      const settings = supervised.readSettings();
+      const settings = supervisor.readSettings();
       if (settings.data !== layout.root)
         throw new Error('data: another data folder needs a restart of the whole gateway, on its machine.');
-      supervised.useSettings(settings);
+      supervisor.useSettings(settings);
       return settings;
     },
     findOutdated: (settings: Settings): ProcessName[] =>
@@ -111,13 +111,13 @@ function replaceInSharedFolder(path: string, text: string): void {
 
 export async function serveRestarts(
   context: ProcessContext,
-  supervised: SupervisorState,
+  supervisor: SupervisorState,
 ): Promise<{ close(): Promise<void> }> {
   const { layout, log } = context;
   let closed = false;
   let lastReport: RestartReport | null = null;
   const restarting = new Lock();
-  const { read, findOutdated, restartProcesses } = createRestarter(context, supervised, () => closed);
+  const { read, findOutdated, restartProcesses } = createRestarter(context, supervisor, () => closed);
 
   async function restart(
     select: Selection,
@@ -132,7 +132,7 @@ export async function serveRestarts(
     log.warn({ processes: names }, 'restart requested');
     const restarted = names.filter((name) => isProcessEnabled(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
-    const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
+    const report = (failed: FailedStart[], { undone = false, webFollows = false } = {}): void => {
       lastReport = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
       respond(lastReport);
     };
@@ -141,23 +141,23 @@ export async function serveRestarts(
       settings,
     );
     if (names.includes('web') && (failed.length === 0 || !rollback)) {
-      report(failed, false, true);
+      report(failed, { webFollows: true });
       await sleep(RESPONSE_GRACE_MS);
       failed.push(...(await restartProcesses(['web'], settings)));
     }
-    if (failed.length === 0 || !rollback || closed) return report(failed, false, false);
+    if (failed.length === 0 || !rollback || closed) return report(failed);
     log.error({ failed }, 'the new settings failed; restoring the previous ones');
     if (rollback.text === null) rmSync(rollback.path, { force: true });
     else if (rollback.path === layout.sharedSettings) replaceInSharedFolder(rollback.path, rollback.text);
     else writeFileSync(rollback.path, rollback.text, { flush: true });
     const previous = read();
-    report([...failed, ...(await restartProcesses(findOutdated(previous), previous))], true, false);
+    report([...failed, ...(await restartProcesses(findOutdated(previous), previous))], { undone: true });
   }
 
   const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
     new Promise((respond) => {
       restarting
-        .run(() => supervised.started.then(() => restart(select, respond, rollback)))
+        .run(() => supervisor.started.then(() => restart(select, respond, rollback)))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           respond({ kind: 'refused', problem: error.message });
@@ -171,7 +171,7 @@ export async function serveRestarts(
           if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack }) => enqueue(findOutdated, wayBack ?? undefined),
+      reload: ({ wayBack: rollback }) => enqueue(findOutdated, rollback ?? undefined),
       last: () => lastReport,
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),

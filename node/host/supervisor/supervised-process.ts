@@ -42,7 +42,7 @@ export function createSupervisedProcess(
   getContext: () => ProcessContext,
 ): SupervisedProcess {
   const { log } = getContext();
-  let run: (LaunchedProcess & { readonly exited: Promise<void> }) | null = null;
+  let currentRun: (LaunchedProcess & { readonly exited: Promise<void> }) | null = null;
   let timer: NodeJS.Timeout | undefined;
   let isSupervised = false;
   let backoffMs = BACKOFF_MIN_MS;
@@ -52,12 +52,12 @@ export function createSupervisedProcess(
   function launch(settings: Settings | null): void {
     const context = getContext();
     const startedAtMs = performance.now();
-    const options = buildPermissionArgs(name, context.settings, context.layout);
+    const permissionArgs = buildPermissionArgs(name, context.settings, context.layout);
     const { promise: exited, resolve: resolveExited } = Promise.withResolvers<void>();
     const launched = (isPackaged() ? launchUnit : launchChild)({
       name,
-      args: [...heapOptions(name), ...options, main, name, ...args],
-      environment: processEnvironment(name, context, options.length > 0),
+      args: [...heapOptions(name), ...permissionArgs, main, name, ...args],
+      environment: processEnvironment(name, context, permissionArgs.length > 0),
       forwards: forwardLog(context),
       settings,
       onStartResult(result) {
@@ -70,9 +70,9 @@ export function createSupervisedProcess(
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
       onExit: handleExit,
     });
-    run = { ...launched, exited };
+    currentRun = { ...launched, exited };
     function handleExit(details: object): void {
-      run = null;
+      currentRun = null;
       resolveExited();
       if (!isSupervised) return;
       if (performance.now() - startedAtMs > STABLE_AFTER_MS) backoffMs = BACKOFF_MIN_MS;
@@ -103,7 +103,7 @@ export function createSupervisedProcess(
       isSupervised = false;
       clearTimeout(timer);
       reportStartResult({ problem: 'It was stopped before it was ready.' });
-      const running = run;
+      const running = currentRun;
       if (!running) return;
       running.stop();
       const killTimer = setTimeout(() => {

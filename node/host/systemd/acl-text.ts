@@ -6,14 +6,14 @@ export interface OwnerIds {
   readonly gid: number;
 }
 
-export type Users = Readonly<Record<Principal, OwnerIds>>;
+export type SystemUsers = Readonly<Record<Principal, OwnerIds>>;
 
 export const ROOT_IDS: OwnerIds = { uid: 0, gid: 0 };
 
 type Grants = readonly (readonly [readonly Principal[] | undefined, string])[];
 
 /** Merges the grants into one entry per user. */
-function buildAclEntries(grants: Grants, users: Users, { isFolder }: { isFolder: boolean }): string[] {
+function buildAclEntries(grants: Grants, users: SystemUsers, { isFolder }: { isFolder: boolean }): string[] {
   const permissions = new Map<Principal, string>();
   for (const [names = [], modes] of grants)
     for (const name of names) permissions.set(name, (permissions.get(name) ?? '') + modes);
@@ -26,12 +26,12 @@ function buildAclEntries(grants: Grants, users: Users, { isFolder }: { isFolder:
 
 const contentGrants = (row: FolderPermissions): Grants => [
   [row.write, 'rwx'],
-  [row.use, 'rwx'],
+  [row.useFiles, 'rwx'],
   [row.read, 'rx'],
   [row.skipBackup ? [] : ['backup'], 'rx'],
 ];
 
-function defaultAclEntries(row: FolderPermissions, users: Users): string[] {
+function defaultAclEntries(row: FolderPermissions, users: SystemUsers): string[] {
   // A file's creation mode masks this entry, so only files created with WORLD_READABLE_MODE keep it.
   const other = row.worldReadable ? 'other::r--' : 'other::---';
   return [...buildAclEntries(contentGrants(row), users, { isFolder: true }), other].map(
@@ -47,10 +47,10 @@ function formatAclBlock(path: string, { uid, gid }: OwnerIds, lines: readonly st
 }
 
 /** The ACL of the row's own folder. The supervisor may traverse every folder, to check that it exists. */
-export function folderAcl(row: FolderPermissions, users: Users): string {
+export function folderAcl(row: FolderPermissions, users: SystemUsers): string {
   const [owner] = row.write;
   const grants: Grants = [
-    ...contentGrants({ ...row, use: [] }),
+    ...contentGrants({ ...row, useFiles: [] }),
     [row.list, 'rx'],
     [row.creators, 'rwx'],
     [[...(row.traverse ?? []), 'start'], 'x'],
@@ -66,7 +66,7 @@ export function folderAcl(row: FolderPermissions, users: Users): string {
 /** The ACL of an entry below the row's folder, as if its owner had created it there. */
 export function contentAcl(
   row: FolderPermissions,
-  users: Users,
+  users: SystemUsers,
   {
     path,
     owner,

@@ -9,11 +9,11 @@ import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-proces
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
-import type { Users } from './acl-text.ts';
+import type { SystemUsers } from './acl-text.ts';
 import { ALL_PROCESSES, systemUserName } from './rights-table.ts';
 import { applyPermissions } from './set-rights.ts';
 import { PermissionsError } from './setfacl.ts';
-import { applySettingsPermissions } from './settings-rights.ts';
+import { applySettingsPermissions } from './settings-permissions.ts';
 
 const ETCD_STOP_TIMEOUT_MS = 10_000;
 
@@ -36,7 +36,7 @@ export async function prepareUnits(): Promise<number> {
   }
 }
 
-function readSystemUsers(): Users {
+function readSystemUsers(): SystemUsers {
   const { stdout } = spawnSync('getent', ['passwd', ...ALL_PROCESSES.map(systemUserName)], {
     encoding: 'utf8',
   });

@@ -33,7 +33,7 @@ export interface FolderPermissions {
   /** May traverse the folder, to reach their own subfolder or a world-readable file. */
   readonly traverse?: readonly Principal[];
   /** May use its files but not enter it: the files move to another folder, or are sockets with a known name. */
-  readonly use?: readonly Principal[];
+  readonly useFiles?: readonly Principal[];
   /** Matches the names of world-readable files, which are created with WORLD_READABLE_MODE. */
   readonly worldReadable?: RegExp;
   /** Excluded from backups. */
@@ -109,12 +109,18 @@ function commonPermissions(layout: Layout): FolderPermissions[] {
       write: [],
       creators: ['receive', 'protect', 'send', 'web'],
       read: ['web', 'peer'],
-      use: ['web'],
+      useFiles: ['web'],
     },
     { path: runFolder(layout), write: [], traverse: ALL_PROCESSES, skipBackup: true },
     // `web` probes every socket. Without the token it can do no more than connect.
     ...socketLocations(layout).map(({ folder, users: [server, ...callers] }): FolderPermissions => {
-      return { path: folder, write: [server], use: callers, traverse: [...callers, 'web'], skipBackup: true };
+      return {
+        path: folder,
+        write: [server],
+        useFiles: callers,
+        traverse: [...callers, 'web'],
+        skipBackup: true,
+      };
     }),
     { path: join(root, 'cache'), write: [], traverse: ALL_PROCESSES, skipBackup: true },
     ...PROCESS_NAMES.map(
@@ -125,11 +131,11 @@ function commonPermissions(layout: Layout): FolderPermissions[] {
 
 /** The folders owned by a single process, and what others may read there. */
 function processFolderPermissions(layout: Layout): FolderPermissions[] {
-  const certificates = /^(public|certificate)\.pem$/;
+  const certificatePattern = /^(public|certificate)\.pem$/;
   /** The server generates its key, and `protect` adds the certificate. */
-  const tls = (path: string, server: Principal): FolderPermissions[] => [
+  const tlsFolderPermissions = (path: string, server: Principal): FolderPermissions[] => [
     { path: dirname(path), write: [server], traverse: ['protect', 'web'] },
-    { path, write: [server], creators: ['protect'], traverse: ['web'], worldReadable: certificates },
+    { path, write: [server], creators: ['protect'], traverse: ['web'], worldReadable: certificatePattern },
   ];
   return [
     { path: layout.ledger, write: ['ledger'] },
@@ -153,7 +159,7 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
     { path: layout.send, write: ['send'], list: ['start'] },
     // The supervisor reports a shared route whose password is missing.
     { path: layout.routePasswords, write: ['web'], read: ['send'], traverse: ['start'] },
-    { path: layout.unpacked, write: ['backup'] },
+    { path: layout.unpackedBackup, write: ['backup'] },
     { path: dirname(layout.modelTexts), write: ['protect', 'web'], skipBackup: true },
     {
       path: dirname(layout.decisions),
@@ -161,10 +167,10 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
       creators: ['keys'],
       worldReadable: /\.pub$/,
     },
-    ...tls(layout.receiveTls, 'receive'),
-    ...tls(layout.webTls, 'web'),
-    ...tls(layout.publishTls, 'publish'),
-    ...tls(layout.responder, 'validate'),
+    ...tlsFolderPermissions(layout.receiveTls, 'receive'),
+    ...tlsFolderPermissions(layout.webTls, 'web'),
+    ...tlsFolderPermissions(layout.publishTls, 'publish'),
+    ...tlsFolderPermissions(layout.ocspResponder, 'validate'),
     // `protect` and `web` warn before a certificate expires.
     { path: layout.serverCertificates, write: ['web'], read: ['protect'], traverse: TLS_SERVERS },
     ...SHARED_CERTIFICATE_SERVERS.map((server): FolderPermissions => {
@@ -191,7 +197,7 @@ function spoolPermissions(layout: Layout): FolderPermissions[] {
   const spoolUsers: readonly Principal[] = ['protect', 'peer', 'web'];
   const laterStageFolders = [
     layout.spoolQuarantine,
-    layout.spoolKept,
+    layout.spoolRetained,
     layout.spoolTls,
     layout.spoolDone,
     layout.portalBackendIncoming,
@@ -211,9 +217,11 @@ function spoolPermissions(layout: Layout): FolderPermissions[] {
     ...[layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
       (path): FolderPermissions => ({ path, write: [...spoolUsers, 'receive'], read: ['start'] }),
     ),
-    ...laterStageFolders.map((path): FolderPermissions => ({ path, write: spoolUsers, use: ['receive'] })),
+    ...laterStageFolders.map(
+      (path): FolderPermissions => ({ path, write: spoolUsers, useFiles: ['receive'] }),
+    ),
     { path: layout.scratch, write: ['protect', 'web'], skipBackup: true },
-    { path: layout.shadow, write: ['peer'], traverse: ['web'], use: ['protect', 'web', 'receive'] },
+    { path: layout.shadow, write: ['peer'], traverse: ['web'], useFiles: ['protect', 'web', 'receive'] },
   ];
 }
 
@@ -229,7 +237,7 @@ function queuePermissions(layout: Layout): FolderPermissions[] {
       path: layout.queueState,
       write: ['send', 'protect'],
       read: ['peer', 'web'],
-      use: ['web'],
+      useFiles: ['web'],
       list: ['start'],
     },
     { path: layout.queueRequests, write: ['send', 'receive'] },

@@ -12,7 +12,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { tokenFilePath } from '#node/platform/ipc/server.ts';
-import { contentAcl, folderAcl, type OwnerIds, ROOT_IDS, type Users } from './acl-text.ts';
+import { contentAcl, folderAcl, type OwnerIds, ROOT_IDS, type SystemUsers } from './acl-text.ts';
 import {
   type FolderPermissions,
   folderPermissions,
@@ -25,35 +25,39 @@ import { PermissionsError, setfacl } from './setfacl.ts';
 
 const BATCH_SIZE = 10_000;
 
-export function applyPermissions(layout: Layout, users: Users): void {
+export function applyPermissions(layout: Layout, users: SystemUsers): void {
   const rows = [...folderPermissions(layout), ...preJoinLogPermissions(layout)].sort(
     (a, b) => a.path.length - b.path.length,
   );
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
   // Leftovers of a backup verification that was interrupted by a power failure.
-  for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
+  for (const name of readdirSync(layout.unpackedBackup))
+    rmSync(join(layout.unpackedBackup, name), { recursive: true });
   for (const entry of readdirSync(layout.processLocks, { withFileTypes: true }))
     if (!entry.isFile()) rmSync(join(layout.processLocks, entry.name), { recursive: true });
   linkSockets(layout);
-  const folders = rows.map((row) => folderAcl(row, users)).join('');
-  setfacl(['--restore=-'], folders);
+  const folderAcls = rows.map((row) => folderAcl(row, users)).join('');
+  setfacl(['--restore=-'], folderAcls);
 
-  const stamp = join(runFolder(layout), 'rights');
+  const stampFile = join(runFolder(layout), 'rights');
   // A copy has different inodes and may have lost its ACLs.
   const fingerprint = createHash('sha256')
-    .update(`${statSync(layout.keys).ino} ${folders}`)
+    .update(`${statSync(layout.keys).ino} ${folderAcls}`)
     .digest('hex');
-  const isUnchanged = readTextIfExists(stamp) === fingerprint;
-  const skippedPaths = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
+  const isUnchanged = readTextIfExists(stampFile) === fingerprint;
+  const skippedPaths = new Set([stampFile, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
   const blocks: string[] = [];
   for (const row of rows) {
     const creators = new Set(
-      [...row.write, ...(row.creators ?? []), ...(row.use ?? [])].map((principal) => users[principal].uid),
+      [...row.write, ...(row.creators ?? []), ...(row.useFiles ?? [])].map(
+        (principal) => users[principal].uid,
+      ),
     );
     for (const { path, isFolder, uid, mode } of walkFolder(row.path, skippedPaths)) {
       const owner = resolveOwner(row, path, users);
       const isWorldReadable = !isFolder && row.worldReadable?.test(basename(path)) === true;
-      const requiredMode = isWorldReadable ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
+      const groupMode = isFolder ? 0o050 : 0o040;
+      const requiredMode = isWorldReadable ? 0o044 : groupMode; // The group bits are the ACL mask.
       const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
       if (isUnchanged && hasRightOwner && (mode & requiredMode) === requiredMode) continue;
       const effectiveRow = withLegacyCertificateReader(row, path, layout);
@@ -62,7 +66,7 @@ export function applyPermissions(layout: Layout, users: Users): void {
     }
   }
   if (blocks.length > 0) setfacl(['--restore=-'], blocks.join(''));
-  if (!isUnchanged) writeFileSync(stamp, fingerprint, { flush: true });
+  if (!isUnchanged) writeFileSync(stampFile, fingerprint, { flush: true });
 }
 
 /** The log from before a join, which `ledger` searches for events that the cluster lacks. */
@@ -114,7 +118,7 @@ function* walkFolder(
 function resolveOwner(
   { path: folder, write, creators = [] }: FolderPermissions,
   path: string,
-  users: Users,
+  users: SystemUsers,
 ): OwnerIds {
   const [namePrefix = ''] = relative(folder, path).split(/[./]/);
   const aliasOwner: Principal | undefined = namePrefix === 'tls-reports' ? 'protect' : undefined;

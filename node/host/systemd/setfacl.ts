@@ -4,12 +4,14 @@ import { spawnSync } from 'node:child_process';
 /** The message is for the machine's administrator. */
 export class PermissionsError extends Error {}
 
+const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
+
 export function setfacl(args: readonly string[], input = ''): void {
   const { status, stderr, error } = spawnSync('setfacl', args, {
     input,
     encoding: 'utf8',
     env: { PATH: process.env.PATH, LC_ALL: 'C' },
-    maxBuffer: 2 ** 28,
+    maxBuffer: OUTPUT_BYTES_MAX,
   });
   if (status === 0) return;
   // etcd may have deleted a file since it was listed.

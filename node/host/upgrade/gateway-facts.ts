@@ -25,7 +25,7 @@ export const describeObstacle = (problem: Obstacle): string =>
 /** Exchanged between gateways of different versions, so fields may only be added. */
 export const gatewayFactsSchema = z.object({
   version: z.string(),
-  /** A sentence describing the problem. Empty if all processes are up, the log is complete, and it votes if it is a voter. */
+  /** Why the gateway is unhealthy. Empty if all processes are up, the log is complete, and it votes if it is a voter. */
   unwell: z.string(),
   acceptsMail: z.boolean(),
   /** An operator has drained it or changed its run level. */
@@ -52,28 +52,31 @@ export interface SurveyedMember {
 export interface Survey {
   readonly members: readonly SurveyedMember[];
   /** Another membership operation in progress, or empty. */
-  readonly busy: Obstacle;
+  readonly pendingOperation: Obstacle;
   /** A gateway is being kept drained. Only one at a time can hand over its messages. */
-  readonly hasDeparture: boolean;
+  readonly hasDrainedMember: boolean;
 }
 
 /** Non-voters go first, so that a broken version shows up without costing a vote. */
-export function upgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
-  const rank = (member: SurveyedMember): number => (isVoting(member) ? 2 : Number(member.role === 'standby'));
+export function getUpgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
+  const rank = (member: SurveyedMember): number => {
+    if (isVoting(member)) return 2;
+    return member.role === 'standby' ? 1 : 0;
+  };
   return members
     .filter(({ role, facts }) => role !== 'witness' && facts?.version !== version)
     .sort((a, b) => rank(a) - rank(b));
 }
 
 /** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
-export function findUpgradeObstacles({ members, busy }: Survey): Obstacle[] {
+export function findUpgradeObstacles({ members, pendingOperation }: Survey): Obstacle[] {
   const problems = members.map(({ name, role, alive, facts }) => {
     if (role === 'witness') return alive === false ? obstacle('witnessDown', { name }) : '';
     if (facts === null) return obstacle(alive ? 'downOrTooOld' : 'gatewayDown', { name });
     if (facts.isInstalling) return obstacle('installing', { name });
     return facts.unwell === '' ? '' : obstacle('unhealthy', { name, detail: facts.unwell });
   });
-  return [busy, ...problems].filter((entry) => entry !== '');
+  return [pendingOperation, ...problems].filter((entry) => entry !== '');
 }
 
 /** Why the gateway cannot get the version. Empty if it can, or already has it. */
@@ -106,20 +109,24 @@ function isOlder(version: string, other: string): boolean {
 }
 
 /** The names of gateways known to run an older version. */
-export const outdatedGateways = (
+export const listOutdatedGateways = (
   gateways: readonly { name: string; version: string }[],
   targetVersion: string,
 ): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, targetVersion)).map(({ name }) => name);
 
 export function chooseDrainMode(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
-  const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
-  if (gateway.facts?.isDrained || !othersAccept) return 'none';
-  return withoutDrain || survey.hasDeparture || gateway.facts?.makesCopies === false ? 'pause' : 'hand-over';
+  const othersAcceptMail = survey.members.some(
+    ({ node, facts }) => node !== gateway.node && facts?.acceptsMail,
+  );
+  if (gateway.facts?.isDrained || !othersAcceptMail) return 'none';
+  return withoutDrain || survey.hasDrainedMember || gateway.facts?.makesCopies === false
+    ? 'pause'
+    : 'hand-over';
 }
 
 /** The versions that every self-installing gateway has or can install, newest last. */
-export function commonVersions({ members }: Survey): string[] {
+export function listCommonVersions({ members }: Survey): string[] {
   const selfInstalling = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );

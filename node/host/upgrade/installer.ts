@@ -12,8 +12,8 @@ const TIMEOUT_MS = 60_000; // apt may have to read all its lists first.
 
 export interface Installation {
   readonly version: string;
-  readonly begunAtMs: number;
-  readonly end: 'running' | 'done' | 'failed';
+  readonly startedAtMs: number;
+  readonly status: 'running' | 'done' | 'failed';
   /** The last lines of apt's output, if it failed. */
   readonly problem: string;
 }
@@ -22,9 +22,9 @@ export interface Installer {
   /** Whether the machine's administrator has enabled the service. */
   isAvailable(): boolean;
   /** Versions newer than the installed one, newest last. */
-  offers(): Promise<readonly string[]>;
+  listVersions(): Promise<readonly string[]>;
   /** Null if nothing has been installed yet. */
-  last(): Promise<Installation | null>;
+  getLastInstallation(): Promise<Installation | null>;
   /** Resolves once the installation has started. It restarts the gateway. */
   install(version: string): Promise<void>;
 }
@@ -33,20 +33,22 @@ export interface Installer {
 export function createInstaller(socket: string | undefined): Installer {
   return {
     isAvailable: () => socket !== undefined && existsSync(socket),
-    offers: async () => linesWithPrefix('offer', await call(socket, 'offers')),
-    async last() {
+    listVersions: async () => linesWithPrefix('offer', await call(socket, 'offers')),
+    async getLastInstallation() {
       const lines = await call(socket, 'last');
-      const [version, started, end] = linesWithPrefix('last', lines)[0]?.split(' ') ?? [];
+      const [version, started, status] = linesWithPrefix('last', lines)[0]?.split(' ') ?? [];
       if (version === undefined) return null;
       const problem = linesWithPrefix('said', lines).join(' / '); // apt's output.
       return {
         version,
-        begunAtMs: Number(started),
-        end: end === 'running' || end === 'done' ? end : 'failed',
+        startedAtMs: Number(started),
+        status: status === 'running' || status === 'done' ? status : 'failed',
         problem,
       };
     },
-    install: async (version) => void (await call(socket, `install ${version}`)),
+    async install(version) {
+      await call(socket, `install ${version}`);
+    },
   };
 }
 
@@ -64,7 +66,10 @@ function call(path: string | undefined, request: string): Promise<string[]> {
     const response = createInterface({ input: socket });
     response.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
     response.on('line', (line) => {
-      if (line !== 'end') return void lines.push(line);
+      if (line !== 'end') {
+        lines.push(line);
+        return;
+      }
       const [refusal] = linesWithPrefix('refused', lines);
       if (refusal === undefined) resolve(lines);
       else fail(`refuses: ${refusal}`);

@@ -38,7 +38,7 @@ export class UpgradeJob {
     const outcome = await (isThisGateway
       ? runUpgradeStep(upgrade, ports)
       : watchPeer(currentGateway.node, ports)
-    ).catch(({ message }: Error): StepOutcome => ({ kind: 'waits', reason: message }));
+    ).catch(({ message }: Error): StepOutcome => ({ kind: 'waiting', reason: message }));
     this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.reason : '';
     const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
     if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
@@ -50,11 +50,11 @@ export class UpgradeJob {
       if (mode && elapsedMs >= (STABLE_AFTER_MS[step] ?? 0))
         await ports.record({ type: 'AdvanceUpgrade', revision, way: mode, at });
     } else if (
-      outcome.kind === 'fault' ||
-      (outcome.kind === 'waits' && this.#isOverdue(upgrade, ports, elapsedMs))
+      outcome.kind === 'failed' ||
+      (outcome.kind === 'waiting' && this.#isOverdue(upgrade, ports, elapsedMs))
     ) {
-      const waited = outcome.kind === 'waits' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
-      const cause = `${outcome.reason.slice(0, CAUSE_CHARS_MAX)}${waited}`;
+      const timeoutNote = outcome.kind === 'waiting' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
+      const cause = `${outcome.reason.slice(0, CAUSE_CHARS_MAX)}${timeoutNote}`;
       await ports.record({ type: 'StopUpgrade', revision, cause, at });
     }
   }
@@ -68,6 +68,6 @@ export class UpgradeJob {
 }
 
 async function watchPeer(node: string, { isResponding, name }: UpgradeJobPorts): Promise<StepOutcome> {
-  if ((await isResponding(node)) !== false) return { kind: 'goes-on', reason: '' };
-  return { kind: 'waits', reason: `it is not responding to ${name}` };
+  if ((await isResponding(node)) !== false) return { kind: 'in-progress', reason: '' };
+  return { kind: 'waiting', reason: `it is not responding to ${name}` };
 }

@@ -16,10 +16,10 @@ export type StepOutcome =
   /** `mode` says how this gateway is drained and installed. */
   | { readonly kind: 'done'; readonly mode?: UpgradeMode }
   /** Becomes a failure if it persists. */
-  | { readonly kind: 'waits'; readonly reason: string }
+  | { readonly kind: 'waiting'; readonly reason: string }
   /** Another party is working on the step, and will finish it or time out. */
-  | { readonly kind: 'goes-on'; readonly reason: string }
-  | { readonly kind: 'fault'; readonly reason: string };
+  | { readonly kind: 'in-progress'; readonly reason: string }
+  | { readonly kind: 'failed'; readonly reason: string };
 
 export interface StepPorts {
   /** This gateway's id. */
@@ -37,7 +37,7 @@ export interface StepPorts {
 }
 
 export const DONE: StepOutcome = { kind: 'done' };
-const waitOrDone = (reason: string): StepOutcome => (reason === '' ? DONE : { kind: 'waits', reason });
+const waitOrDone = (reason: string): StepOutcome => (reason === '' ? DONE : { kind: 'waiting', reason });
 
 export async function runUpgradeStep(upgrade: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const { step, way: mode, version } = upgrade;
@@ -64,17 +64,17 @@ export async function runUpgradeStep(upgrade: Upgrade, ports: StepPorts): Promis
 async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const survey = await ports.survey();
   const thisMember = survey.members.find(({ node }) => node === ports.node);
-  if (!thisMember?.facts) return { kind: 'fault', reason: 'it is no longer a member of the cluster' };
+  if (!thisMember?.facts) return { kind: 'failed', reason: 'it is no longer a member of the cluster' };
   const obstacles = findUpgradeObstacles(survey);
   if (obstacles.length > 0) return waitOrDone(obstacles.map(describeObstacle).join('; '));
   const versionProblem = checkVersionAvailable(thisMember, version);
-  if (versionProblem !== '') return { kind: 'fault', reason: describeObstacle(versionProblem) };
+  if (versionProblem !== '') return { kind: 'failed', reason: describeObstacle(versionProblem) };
   const drain = ports.version === version ? 'none' : chooseDrainMode(thisMember, survey, withoutDrain);
   return { kind: 'done', mode: { drain, byHand: thisMember.facts.offers === null, from: ports.version } };
 }
 
 const versionMismatch = (runningVersion: string, targetVersion: string): StepOutcome => ({
-  kind: 'fault',
+  kind: 'failed',
   reason: `it runs version ${runningVersion}, not ${targetVersion}`,
 });
 
@@ -91,7 +91,7 @@ async function awaitManualInstall(
   const obstacles = findUpgradeObstacles({ ...survey, members: others });
   if (obstacles.length > 0)
     return waitOrDone(`do not install yet: ${obstacles.map(describeObstacle).join('; ')}`);
-  return { kind: 'goes-on', reason: '' };
+  return { kind: 'in-progress', reason: '' };
 }
 
 async function install(
@@ -100,11 +100,12 @@ async function install(
   ports: StepPorts,
 ): Promise<StepOutcome> {
   if (from === version) return DONE;
-  const last = await ports.installer.last();
+  const lastInstallation = await ports.installer.getLastInstallation();
   // Both times come from this machine's clock.
-  if (last?.version === version && last.begunAtMs >= at) {
-    if (last.end === 'running') return { kind: 'goes-on', reason: '' };
-    if (last.end === 'failed') return { kind: 'fault', reason: `apt has failed: ${last.problem}` };
+  if (lastInstallation?.version === version && lastInstallation.startedAtMs >= at) {
+    if (lastInstallation.status === 'running') return { kind: 'in-progress', reason: '' };
+    if (lastInstallation.status === 'failed')
+      return { kind: 'failed', reason: `apt has failed: ${lastInstallation.problem}` };
     return waitOrDone(
       ports.version === version ? '' : `the package is installed, and version ${ports.version} still runs`,
     );
@@ -113,5 +114,5 @@ async function install(
   const obstacles = findUpgradeObstacles(await ports.survey()); // This process may have been down since the last check.
   if (obstacles.length > 0) return waitOrDone(obstacles.map(describeObstacle).join('; '));
   await ports.installer.install(version);
-  return { kind: 'goes-on', reason: '' };
+  return { kind: 'in-progress', reason: '' };
 }

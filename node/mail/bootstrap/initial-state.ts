@@ -34,12 +34,12 @@ export async function ensureInitialState(
   const { length: eventCount } = await ledger.readStream(RULE_SET_STREAM);
   if (eventCount < 2) {
     const save = {
-      type: 'SaveRuleBookDraft' as const,
+      type: 'SaveRuleSetDraft' as const,
       book: initialRuleSet(settings),
       at: atMs,
     };
     if (eventCount === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
-    const publish = { type: 'PublishRuleBookDraft' as const, at: atMs };
+    const publish = { type: 'PublishRuleSetDraft' as const, at: atMs };
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, meta('publish'));
   }
   if (!settings.tryOut) return;

@@ -70,7 +70,7 @@ async function generatePartnerKeys(layout: Layout, atMs: number): Promise<void> 
     expiresInSeconds: VALIDITY_DAYS * 86_400,
   });
   const { privateKey, publicKey } = await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS });
-  const certificate = await certify(publicKey, atMs);
+  const certificate = await issuePartnerCertificate(publicKey, atMs);
   await replaceDurably(openPgpSecretFile(layout), openPgp.secretKey);
   await replaceDurably(demoOpenPgpFile(layout), openPgp.publicKey);
   const pem = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
@@ -79,7 +79,7 @@ async function generatePartnerKeys(layout: Layout, atMs: number): Promise<void> 
 }
 
 /** Issues the certificate from a throwaway CA whose key is discarded. */
-async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certificate> {
+async function issuePartnerCertificate(publicKey: KeyObject, atMs: number): Promise<X509Certificate> {
   const { privateKey: caKey } = await promisify(generateKeyPair)('ec', { namedCurve: 'prime256v1' });
   const sign = (scheme: Parameters<typeof signWith>[1], tbs: Uint8Array): Promise<Uint8Array> =>
     signWith({ form: 'pkcs8', key: caKey }, scheme, tbs);

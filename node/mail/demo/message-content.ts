@@ -2,11 +2,11 @@
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
-import { documentBytes } from '#node/partners/webmail/mailbox/message-document.ts';
+import { encodeDocument } from '#node/partners/webmail/mailbox/message-document.ts';
 import {
+  extractMessageParts,
   findEmbeddedFiles,
   listMessageFiles,
-  messageParts,
   parseMessage,
 } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { renderPartsForPrinting } from '#node/partners/webmail/pages/message-body.ts';
@@ -48,7 +48,7 @@ const NO_CONTENT: MessageContent = {
 export async function readMessageContent(octets: Octets | null): Promise<MessageContent> {
   const parsed = octets && parseMessage(octets);
   if (!parsed) return NO_CONTENT;
-  const body = await messageParts(parsed, {
+  const body = await extractMessageParts(parsed, {
     language: LANGUAGE,
     showsRemoteImages: false,
     omitsLinkNotes: true,
@@ -66,7 +66,7 @@ export async function readMessageContent(octets: Octets | null): Promise<Message
     document() {
       const pieces = renderPartsForPrinting(body.parts, LANGUAGE);
       return concatChunks(
-        documentBytes(parsed.octets, { title: '', language: LANGUAGE, pieces, canBeDark: false }),
+        encodeDocument(parsed.octets, { title: '', language: LANGUAGE, pieces, canBeDark: false }),
       );
     },
     attachment(index) {

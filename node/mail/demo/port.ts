@@ -8,7 +8,7 @@ export type OpenedMessage = PartnerView & Pick<MessageContent, 'hasHtml' | 'atta
 export interface MessageRequest {
   readonly id: string;
   /** The CAs and keys that the partner trusts. */
-  readonly known: PartnerTrustStore;
+  readonly trustStore: PartnerTrustStore;
 }
 
 export interface MailboxPort {
@@ -19,6 +19,6 @@ export interface MailboxPort {
   document(request: { id: string }): { html: Uint8Array };
   attachment(request: { id: string; index: number }): MessageFile | null;
   /** Writes the demo partner's reply, without sending it. */
-  answer(request: MessageRequest): { raw: Uint8Array; from: string; to: string };
+  reply(request: MessageRequest): { raw: Uint8Array; from: string; to: string };
   clear(request: Record<never, never>): void;
 }

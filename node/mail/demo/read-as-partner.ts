@@ -71,7 +71,7 @@ export interface ReadRequest {
   readonly raw: Uint8Array;
   readonly recipients: readonly string[];
   /** The CAs and keys that the partner trusts. */
-  readonly known: PartnerTrustStore;
+  readonly trustStore: PartnerTrustStore;
   readonly atMs: number;
 }
 
@@ -84,11 +84,11 @@ export async function readAsPartner(
   if (!outer) return { view: UNREADABLE, certificates: [], octets: null };
   const certificates: Uint8Array[] = [];
   const from = parseFrom(outer.entity.header.fields);
-  const { layers, content, left } = await unwrapLayers(outer, {
+  const { layers, content, unprocessed } = await unwrapLayers(outer, {
     recipient: buildRecipientKeys(partner, request.recipients),
     ports: {
       settings: { layout: { scratch: join(layout.mailbox, 'scratch') } },
-      callMain: createPartnerResponder(request.known, certificates),
+      callMain: createPartnerResponder(request.trustStore, certificates),
       keys: createPartnerPort(partner),
     },
     from: from.ok ? from.address.text : null,
@@ -100,7 +100,7 @@ export async function readAsPartner(
     outsideTexts: new Set(),
     weakCiphers: [],
   });
-  const verdict = computeVerdict(layers, left);
+  const verdict = computeVerdict(layers, unprocessed);
   const displayed = content ?? outer;
   const view: PartnerView = {
     subject: decodeEncodedWords(readSubject(displayed) ?? readSubject(outer) ?? ''),
@@ -145,7 +145,7 @@ function buildRecipientKeys({ smime, openPgp }: DemoPartner, recipients: readonl
     isInternal: true,
     ruleSet: { organisation: '', position: '' },
     enrolled: true,
-    person: UNLISTED,
+    user: UNLISTED,
     certificate: null,
     noCertificateReason: '',
     capabilities: null,
@@ -165,10 +165,10 @@ function createPartnerResponder(
 ): CallMain {
   return withOverrides<MainPort>(rejectUnknownMethod, {
     signer(query) {
-      signerCertificates.push(query.certificate, ...query.others);
+      signerCertificates.push(query.certificate, ...query.extraCertificates);
       return validateSigner(query, authorities);
     },
-    announced: () => null, // The demo partner stores nothing.
+    announceSigner: () => null, // The demo partner stores nothing.
     openPgpSigners: () => ({
       keys: openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true })),
     }),
@@ -184,8 +184,9 @@ function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]
     intermediates: new CertificatePool(),
   });
   const isOutsideValidity = !result.ok && ['expired', 'not-yet-valid'].includes(result.problem);
+  const pathProblem = isOutsideValidity ? 'expired' : 'not-trusted';
   return {
-    problem: result.ok ? null : isOutsideValidity ? 'expired' : 'not-trusted',
+    problem: result.ok ? null : pathProblem,
     identity: {
       name: formatDn(leaf.subject),
       addresses: certificateAddresses(leaf),

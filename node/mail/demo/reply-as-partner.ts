@@ -15,7 +15,7 @@ import { formatHeaderDate, structuredField, textField } from '#domain/formats/mi
 import { concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -46,15 +46,15 @@ export async function replyAsPartner(
   if (sender === null) throw cannotReplyError('The message has no sender to reply to.');
   const from = [DEMO_PARTNER, DEMO_PARTNER_PGP].find((address) => request.recipients.includes(address));
   if (!from) throw cannotReplyError('The message is not addressed to the demo partner.');
-  const outer = outerFields(from, sender, view.subject, request.atMs);
+  const outer = buildOuterFields(from, sender, view.subject, request.atMs);
   const raw =
     from === DEMO_PARTNER
-      ? await replySmime(partner, outer, pickEncryptionCertificate(sender, certificates), request.atMs)
-      : await replyOpenPgp(partner, outer, request.known.openPgpKeys, request.atMs);
+      ? await buildSmimeReply(partner, outer, pickEncryptionCertificate(sender, certificates), request.atMs)
+      : await buildOpenPgpReply(partner, outer, request.trustStore.openPgpKeys, request.atMs);
   return { raw, from, to: sender };
 }
 
-function outerFields(from: string, to: string, subject: string, atMs: number): Uint8Array {
+function buildOuterFields(from: string, to: string, subject: string, atMs: number): Uint8Array {
   return Buffer.concat([
     structuredField('From', `${DEMO_PARTNER_NAME} <${from}>`),
     structuredField('To', `<${to}>`),
@@ -78,7 +78,7 @@ function pickEncryptionCertificate(sender: string, certificates: readonly Uint8A
   return candidates[0];
 }
 
-async function replySmime(
+async function buildSmimeReply(
   partner: DemoPartner,
   outer: Uint8Array,
   recipient: X509Certificate,
@@ -106,11 +106,11 @@ async function replySmime(
     multipartSigned(NO_FIELDS, parameters, [content], pkcs7SignaturePart([signature])),
   );
   const algorithms = chooseEncryptionAlgorithms([{ certificate: recipient, capabilities: null }]);
-  const enveloped = envelop({ sizeBytes: signed.length, chunks: () => [signed] }, algorithms);
+  const enveloped = createEnvelope({ sizeBytes: signed.length, chunks: () => [signed] }, algorithms);
   return concatChunks(pkcs7Mime(outer, 'enveloped-data', enveloped.chunks()));
 }
 
-async function replyOpenPgp(
+async function buildOpenPgpReply(
   partner: DemoPartner,
   outer: Uint8Array,
   keys: readonly Uint8Array[],

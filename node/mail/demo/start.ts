@@ -33,7 +33,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     size: SIZE_BYTES_MAX,
     closeTimeout: CLOSE_WAIT_MS,
     onData: (stream, session, done) => {
-      collect(stream).then(
+      readMessage(stream).then(
         (raw) => {
           if (stream.sizeExceeded) {
             done(Object.assign(new Error('5.3.4 Message too big'), { responseCode: 552 }));
@@ -70,13 +70,15 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
       throw Object.assign(new Error(`no message ${id}`), { code: 'no-such-mail' });
     return { message, raw };
   };
-  const toReadRequest = ({ id, known }: MessageRequest): ReadRequest => {
+  const toReadRequest = ({ id, trustStore }: MessageRequest): ReadRequest => {
     const { message, raw } = find(id);
-    return { raw, recipients: message.recipients, known, atMs: Date.now() };
+    return { raw, recipients: message.recipients, trustStore, atMs: Date.now() };
   };
   const loadContent = async (id: string): Promise<MessageContent> => {
-    const known = { authorities: [], openPgpKeys: [] }; // Needed only to verify signatures.
-    return readMessageContent((await readAsPartner(layout, partner, toReadRequest({ id, known }))).octets);
+    const trustStore = { authorities: [], openPgpKeys: [] }; // Needed only to verify signatures.
+    return readMessageContent(
+      (await readAsPartner(layout, partner, toReadRequest({ id, trustStore }))).octets,
+    );
   };
   return {
     list: () => messages.list(),
@@ -88,13 +90,13 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
     },
     document: async ({ id }) => ({ html: (await loadContent(id)).document() }),
     attachment: async ({ id, index }) => (await loadContent(id)).attachment(index),
-    answer: (request) =>
+    reply: (request) =>
       replyAsPartner(layout, partner, find(request.id).message.sender, toReadRequest(request)),
     clear: () => messages.clear(),
   };
 }
 
-async function collect(stream: SMTPServerDataStream): Promise<Buffer> {
+async function readMessage(stream: SMTPServerDataStream): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {

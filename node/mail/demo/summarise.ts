@@ -66,7 +66,7 @@ export function summarise(raw: Buffer): MessageSummary {
   return {
     ...UNPARSED,
     subject: firstValue(header, 'subject')?.trim() ?? '',
-    protection: isPdfCarrier(octets, body) ? 'pdf-encrypted' : visibleProtection(octets, parsed.mail),
+    protection: isPdfCarrier(octets, body) ? 'pdf-encrypted' : detectVisibleProtection(octets, parsed.mail),
     kind: body.contentType.value === 'multipart/report' ? 'report' : 'message',
     messageIds: ['message-id', 'in-reply-to'].flatMap(
       (name) => /<[^<>\s]+>/.exec(firstValue(header, name) ?? '') ?? [],
@@ -81,7 +81,7 @@ function extractSpoolId(header: Header): string | null {
   return isSpoolId(id) ? id : null;
 }
 
-function visibleProtection(octets: Octets, entity: MimeEntity): MessageSummary['protection'] {
+function detectVisibleProtection(octets: Octets, entity: MimeEntity): MessageSummary['protection'] {
   const protection = detectProtection(octets, entity);
   if (protection?.kind === 'encrypted') return `${protection.technology}-encrypted`;
   const status = firstValue(entity.header, 'x-sealgate-status') ?? '';
@@ -90,7 +90,7 @@ function visibleProtection(octets: Octets, entity: MimeEntity): MessageSummary['
   return protection?.kind === 'signed' ? `${protection.technology}-signed` : 'clear';
 }
 
-/** Recognises the text that `noticeBody` writes. */
+/** Recognises the text that `buildNoticeBody` writes. */
 const isNoticeBody = ({ contentType }: MimeEntity): boolean =>
   contentType.value === 'multipart/alternative' && contentType.parameters.get('boundary') === '=_alternative';
 

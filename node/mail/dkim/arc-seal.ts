@@ -27,7 +27,8 @@ export async function buildArcFields(
   const count = sets.length;
   if (count >= SETS_MAX || hasFailed(sets)) return null;
   // A chain fails if one of our rules removed part of it. If all of it was removed, the status is `none`.
-  const state = count === 0 ? 'none' : chain === 'pass' && isComplete ? 'pass' : 'fail';
+  const verifiedStatus = chain === 'pass' && isComplete ? 'pass' : 'fail';
+  const chainStatus = count === 0 ? 'none' : verifiedStatus;
   const instance = count + 1;
   const timestamp = Math.floor(nowMs / 1000);
   const { algorithm, selector } = key;
@@ -40,11 +41,11 @@ export async function buildArcFields(
     await signWithDkimKey(keys, key, text + unsignedField(messageSignature)),
   );
   const resultsField = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
-  const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${timestamp}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
+  const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${timestamp}; cv=${chainStatus};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
   const newSet = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
   // With a failed chain, the seal covers only its own set (§5.1.2).
   const earlierSets =
-    state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
+    chainStatus === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
   const sealed = [...earlierSets, ...newSet, unsignedField(seal)].join('\r\n');
   const signedSeal = withSignature(seal, await signWithDkimKey(keys, key, sealed));
   return Buffer.from(signedSeal + signed + resultsField, 'latin1');

@@ -75,7 +75,7 @@ const CACHE_TTL_MS = 1000;
  * Caches the signing configuration for a second, so that it is not requested per message. `load` returns null if it is
  * unchanged.
  */
-export function cachedSigning(
+export function createSigningCache(
   load: (version: string) => Promise<MailSigning | null>,
 ): () => Promise<MailSigning> | MailSigning {
   let cached: MailSigning | null = null;

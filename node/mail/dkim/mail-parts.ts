@@ -1,7 +1,7 @@
 /** Buffers an outgoing message so that it can be read twice: its signature precedes the body, which must be hashed first. */
 import { createHash } from 'node:crypto';
 import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
-import { type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import { type Octets, sliceOctets } from '#domain/formats/mime/octets.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface MailParts {
@@ -30,9 +30,7 @@ export function splitMessage(
   const rest = sliceOctets(whole, end, whole.sizeBytes);
   let hash: Promise<string> | null = null;
   function bodyHash(): Promise<string> {
-    hash ??= hashBody(
-      rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : toOctets(head).chunks(0, 0),
-    );
+    hash ??= hashBody(rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : []);
     return hash;
   }
   return { whole, parts: { header, rest, bodyHash } };
@@ -58,11 +56,11 @@ async function hashBody(body: Iterable<Uint8Array>): Promise<string> {
   return isEmpty ? EMPTY_HASH : hash.digest('base64');
 }
 
-/** Replaces each field with the output of `write`. Empty output removes the field. */
-export function withFields(parts: MailParts, write: (field: HeaderField) => Uint8Array): MailParts {
+/** Replaces each field with the output of `rewriteField`. Empty output removes the field. */
+export function withFields(parts: MailParts, rewriteField: (field: HeaderField) => Uint8Array): MailParts {
   const written = parts.header.fields.map((field) => ({
     start: field.start,
-    bytes: write(field),
+    bytes: rewriteField(field),
     raw: field.raw,
   }));
   if (written.every(({ bytes, raw }) => bytes === raw)) return parts;

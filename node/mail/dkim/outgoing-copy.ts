@@ -253,8 +253,8 @@ function withEncodedParts(
   if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
   const form = toSevenBitForm(whole);
   if (!form) return null;
-  const { highOctets, hasNul, hasBareLineEnd, hasLongLine: isLong } = form.findings;
-  if (isBinary ? hasNul || hasBareLineEnd || isLong : highOctets > 0) return null;
+  const { highOctets, hasNul, hasBareLineEnd, hasLongLine: hasOverlongLine } = form.findings;
+  if (isBinary ? hasNul || hasBareLineEnd || hasOverlongLine : highOctets > 0) return null;
   const { parts: encoded } = splitMessage(form.pieces(), scratchFolder);
   const body = highOctets > 0 ? '8BITMIME' : '7BIT';
   return encoded && { header: { ...header, envelope: { ...header.envelope, body } }, parts: encoded };

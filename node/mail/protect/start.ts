@@ -116,6 +116,9 @@ import { openSystemQueue } from './spool/system-queue.ts';
 import { tlsFallbackJob } from './spool/tls-fallback.ts';
 import { createRecallHandler, findRecalledRecipients } from './webmail/sender-requests.ts';
 
+/** The share of a message's time limit that scanning may use. */
+const SCAN_TIMEOUT_SHARE = 0.75;
+
 type Deps = Awaited<ReturnType<typeof connect>>;
 
 export const start: StartProcess = async (context) => {
@@ -135,7 +138,7 @@ export const start: StartProcess = async (context) => {
   startCertificateRenewal(deps, shutdown);
 
   const pipeline = startPipeline(deps, handleRequest);
-  const { pool, dispatch } = pipeline;
+  const { pool, dispatcher } = pipeline;
   const runLevel = followRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = createSpoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
@@ -155,13 +158,13 @@ export const start: StartProcess = async (context) => {
   const jobs = startJobs(log, [
     refreshPartnerKeysJob({
       ...deps,
-      importUpdate: async (job) => (await pool.run(job, 'together')).kind === 'done',
+      importUpdate: async (job) => (await pool.run(job, 'shared')).kind === 'done',
       isLeader: () => cluster.isLeader('partner-news'),
     }),
     releaseJob({
       ...deps,
-      position: () => models.revision + pipeline.splits(),
-      possible: createMethodFinder(models, handleRequest),
+      position: () => models.revision + pipeline.getSplitCount(),
+      findAvailableMethods: createMethodFinder(models, handleRequest),
       hasNewKeys: (address, methods) => search.hasNewKeys(address, methods),
       async areResolved(addresses) {
         await directory.prefetch(addresses);
@@ -178,7 +181,7 @@ export const start: StartProcess = async (context) => {
       isLeader: () => cluster.isLeader('webmail-accounts'),
       gateways: shutdown.add(watchGateways(cluster, ledger)),
     }),
-    deps.certificateWaits.releaseJob(deps.state.reasons, dispatch.retry),
+    deps.certificateWaits.releaseJob(deps.state.reasons, dispatcher.retry),
     expiryNoticesJob(deps),
     pruneConversationsJob(deps),
     shutdown.add(signReportsJob(deps)),
@@ -186,12 +189,12 @@ export const start: StartProcess = async (context) => {
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: createSystemMailWriter(deps) })] : []),
   ]);
   const submit = (job: SpooledJob): void =>
-    dispatch.submit({ ...job, isReplicated: pipeline.finisher.isReplicated() });
-  const reader = createSpoolReader(layout, submit, isPaused, dispatch.has);
+    dispatcher.submit({ ...job, isReplicated: pipeline.finisher.isReplicated() });
+  const reader = createSpoolReader(layout, submit, isPaused, dispatcher.has);
   // Stop every source of work at once, so that nothing new begins while the last messages finish.
   shutdown.add(() => {
     reader.stop();
-    dispatch.stop();
+    dispatcher.stop();
     return Promise.all([jobs.stop(), quarantineServer.close(), portal?.stop(), webmail.stop()]);
   });
   return shutdown;
@@ -245,13 +248,13 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const state = createPipelineStateWriter(layout);
   const publicHost = (): string | null => publicRootsHost(settings, models);
   const search = createPartnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
-  const authorities = shutdown.add(trackUntrustedCas(layout, nowMs));
+  const untrustedCas = shutdown.add(trackUntrustedCas(layout, nowMs));
   const forgetSigners = async (): Promise<void> =>
-    authorities.prune((address, atMs) => models.erasures.covers(address, atMs));
+    untrustedCas.prune((address, atMs) => models.erasures.containsErasedAddress(address, atMs));
   shutdown.add(startJobs(log, [{ name: 'forget erased signers', intervalMs: 5000, run: forgetSigners }]));
   const directory = createDirectoryCache({ models, fetch, keys, nowMs });
   const isWritable = async (): Promise<boolean> => (await ledger.status()).writable;
-  const isErased = (fact: Fact): boolean => models.erasures.covers(fact, fact.meta.atMs);
+  const isErased = (fact: Fact): boolean => models.erasures.containsErasedAddress(fact, fact.meta.atMs);
   const waitMs = settings.protect.lookupWaitMs;
   const clock = watchClock(layout, log);
   const finish = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
@@ -275,8 +278,8 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     pdfKeys,
     fetch,
     certificateAuthority,
-    authorities,
-    outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log, isErased })),
+    untrustedCas,
+    outbox: shutdown.add(openOutbox({ layout, ledger, onSizeChange: state.facts, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     replyOrder,
     hasOtherGateways: () => otherGateways.length > 0,
@@ -287,7 +290,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     finish,
     journal,
     sms: createSmsSender({ models, directory, keys, fetch, write, journal, layout, node, nowMs, log }),
-    validator: createCertificateValidator(models, validate, nowMs, authorities.recordUntrusted),
+    validator: createCertificateValidator(models, validate, nowMs, untrustedCas.recordUntrusted),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory,
     pastStates: createPastStates({
@@ -318,22 +321,22 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
   const handleRequest = createRequestHandler({
     ...deps,
     provision: createKeyProvisioner(deps),
-    handleAnnouncement: (announced) => {
-      const { capabilities, untrustedSigner } = announced;
+    handleAnnouncement: (announcement) => {
+      const { capabilities, untrustedSigner } = announcement;
       if (capabilities && !untrustedSigner)
-        void learnCapabilities({ ...announced, capabilities: toStoredCapabilities(capabilities) });
-      importCertificate(announced);
+        void learnCapabilities({ ...announcement, capabilities: toStoredCapabilities(capabilities) });
+      importCertificate(announcement);
     },
-    async activateFor(recipients) {
+    async activateCertificates(recipients) {
       await awaitSignerImports(learnPorts, recipients);
       await activateFor(recipients);
     },
     firstUse: createFirstUseHandler(deps),
     importOpenPgpKey: createOpenPgpKeyImporter(learnPorts),
-    areKept: createStoredKeyCheck(learnPorts),
+    areKeysStored: createStoredKeyCheck(learnPorts),
     pdfPassword: retryUntilOffline(deps, createPdfPasswordHandler(deps)),
     mailbox: retryUntilOffline(deps, createMailboxHandler(deps)),
-    takeBack: createRecallHandler({ ...deps, write: createSystemMailWriter(deps) }),
+    recall: createRecallHandler({ ...deps, write: createSystemMailWriter(deps) }),
     recalledWhileWaiting: (message) => findRecalledRecipients(deps, message),
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
@@ -342,7 +345,7 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     readDocuments: shutdown.add(lazyDocumentProcesses(deps.log)).read,
     lookUpTls: createTlsLookup(deps),
     challenges: createChallengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),
-    organisationOfListener: createListenerOrganisationLookup(deps.settings),
+    findListenerOrganisation: createListenerOrganisationLookup(deps.settings),
   });
   return withArrivalRecording(deps, handleRequest);
 }
@@ -361,7 +364,7 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
   shutdown.add(
     startExternalEnrolment({
       ...externalCa,
-      hasWaitingMessage: deps.certificateWaits.isAwaited,
+      hasWaitingMessage: deps.certificateWaits.hasWaitingMessage,
       node,
       log,
       isActive: () => isLeader('crl'),
@@ -370,7 +373,7 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
   const folders = [layout.receiveTls, layout.webTls, layout.publishTls];
   const aliases = gatewayNames(deps.settings).slice(1);
   shutdown.add(startServerCertificates({ ...common, hostname, aliases, folders }));
-  shutdown.add(startResponderCertificates({ ...common, folder: layout.responder }));
+  shutdown.add(startResponderCertificates({ ...common, folder: layout.ocspResponder }));
 }
 
 /** The worker pool, and the dispatcher that feeds it and records each result. */
@@ -389,16 +392,19 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
       layout,
       node,
       hostname,
-      afterGateway: settings.receive.listeners.flatMap(({ name, afterGateway }) =>
+      upstreamGatewayListeners: settings.receive.listeners.flatMap(({ name, afterGateway }) =>
         afterGateway ? [name] : [],
       ),
-      render: settings.render !== undefined,
+      isRendererEnabled: settings.render !== undefined,
       extensions: settings.extensions,
       timeZone: settings.timeZone,
       hidesInternalHosts: settings.protect.hideInternalHosts,
       tlsFallbackIgnoresPolicy: settings.send.tlsFallbackIgnoresPolicy,
       decryptAddress: settings.protect.decryptAddress,
-      scanning: { scanners: settings.scan.scanners, timeoutMs: settings.protect.mailTimeoutMs * 0.75 },
+      scanning: {
+        scanners: settings.scan.scanners,
+        timeoutMs: settings.protect.mailTimeoutMs * SCAN_TIMEOUT_SHARE,
+      },
       recordsDecisions: records !== null,
       lookups: { waitMs: settings.protect.lookupWaitMs, onFailure: settings.protect.onLookupFailure },
     } satisfies PipelineSettings,
@@ -423,11 +429,11 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     createArchiveCalls(() => createProtectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
   );
   shutdown.add(pool);
-  /** Counts the quarantines whose release condition may already be met. */
-  let splits = 0n;
+  /** Counts the messages with recipients split off into the quarantine that may already be releasable. */
+  let splitCount = 0n;
   const quarantine = (job: SpooledJob, reason: string): Promise<void> =>
     quarantineMessage(job, reason, { layout, keys, journal, finisher, nowMs });
-  const dispatch = createDispatcher<PipelineResult>(
+  const dispatcher = createDispatcher<PipelineResult>(
     {
       pool,
       log,
@@ -442,9 +448,10 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
             channel: 'email',
             ...bouncedNotice,
           });
-        deps.authorities.recordMessage(report.verdict);
+        deps.untrustedCas.recordMessage(report.verdict);
         await finisher.finish(job, report, markers);
-        if (report.recipients.some(({ why }) => why === LOOKUP_PENDING) || hasRestoredHolds) splits += 1n;
+        if (report.recipients.some((recipient) => recipient.why === LOOKUP_PENDING) || hasRestoredHolds)
+          splitCount += 1n;
       },
       isInLocalSpool: ({ path }) => existsSync(path),
       onWait(spoolId, reason) {
@@ -456,6 +463,6 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     layout.spoolQuarantine,
     inFlight.suspects,
   );
-  shutdown.add(dispatch.idle);
-  return { pool, archive, dispatch, finisher, hold: quarantine, splits: () => splits, shutdown };
+  shutdown.add(dispatcher.idle);
+  return { pool, archive, dispatcher, finisher, quarantine, getSplitCount: () => splitCount, shutdown };
 }

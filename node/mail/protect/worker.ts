@@ -28,29 +28,29 @@ import { serveJobs } from './workers/worker-jobs.ts';
 useSmallPools();
 const settings = workerData as PipelineSettings;
 await loadExtensions(settings.extensions ?? []);
-const pdf: MakePdf = settings.render
+const renderPdf: MakePdf = settings.isRendererEnabled
   ? createMailPrinter(createRenderClient(settings.layout))
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
 serveJobs<ProtectJob, unknown, MainPort>((callMain) => {
-  const runPipeline = createPipeline(settings, callMain, pdf);
+  const runPipeline = createPipeline(settings, callMain, renderPdf);
   const keys = createKeysClient(settings.layout);
-  const archiveFacts = createRuleSetCache(callMain);
+  const requestFacts = createRuleSetCache(callMain);
   const jobs: Handlers<ProtectJobs> = {
     message: runPipeline,
     keyUpdate: (job) => importKeyUpdates(job, Date.now(), callMain),
-    outline: (job) => readOutline(job.lookAt, keys),
+    outline: (job) => readOutline(job.outline, keys),
     async preview(job) {
       const { readPreview } = await import('./quarantine/read-preview.ts');
-      return readPreview(job, archiveFacts, { settings, callMain, keys });
+      return readPreview(job, requestFacts, { settings, callMain, keys });
     },
-    archive: (job) => decryptArchived(job, archiveFacts, { settings, callMain, keys }),
+    archive: (job) => decryptArchived(job, requestFacts, { settings, callMain, keys }),
   };
   return async (job) => {
     if ('archived' in job) return jobs.archive(job);
     if ('preview' in job) return jobs.preview(job);
     if ('fingerprint' in job) return jobs.keyUpdate(job);
-    return 'lookAt' in job ? jobs.outline(job) : jobs.message(job);
+    return 'outline' in job ? jobs.outline(job) : jobs.message(job);
   };
 });

@@ -27,9 +27,9 @@ function endOfText(octets: Uint8Array, start: number): number {
   return end;
 }
 
-/** The output does not depend on how the input is split. `bareLineEnd` is set once a bare CR or LF has been seen. */
+/** The output does not depend on how the input is split. `hasBareLineEnd` is set once a bare CR or LF has been seen. */
 export class BodyReader {
-  bareLineEnd = false;
+  hasBareLineEnd = false;
   #state: State = 'start';
   readonly #usesDotStuffing: boolean;
   readonly #afterLf: State;
@@ -40,7 +40,8 @@ export class BodyReader {
    */
   constructor(usesDotStuffing: boolean, lfEndsLines = false) {
     this.#usesDotStuffing = usesDotStuffing;
-    this.#afterLf = lfEndsLines ? 'start' : usesDotStuffing ? 'bare-lf' : 'text';
+    const afterBareLf = usesDotStuffing ? 'bare-lf' : 'text';
+    this.#afterLf = lfEndsLines ? 'start' : afterBareLf;
   }
 
   read(octets: Uint8Array): BodyPieces {
@@ -96,18 +97,18 @@ export class BodyReader {
 
   /** Call at the end of a BDAT message, where a trailing CR is bare. */
   finish(): void {
-    if (this.#state === 'cr') this.bareLineEnd = true;
+    if (this.#state === 'cr') this.hasBareLineEnd = true;
   }
 
   #afterBareCr(octet: number): State {
-    this.bareLineEnd = true;
+    this.hasBareLineEnd = true;
     return octet === CR ? 'cr' : 'text';
   }
 
   #nextTextState(octet: number): State {
     if (octet === CR) return 'cr';
     if (octet !== LF) return 'text';
-    this.bareLineEnd = true;
+    this.hasBareLineEnd = true;
     return this.#afterLf;
   }
 }

@@ -82,11 +82,14 @@ export class Checkpoints {
     };
     const timer = setTimeout(evict, RETAIN_MS).unref();
     this.#replies.set(key, { transaction, offset, continuation, peer, timer });
-    void continuation.then(({ code }) => code >= 300 && evict());
+    void continuation.then(({ code }) => {
+      if (code >= 300) evict();
+    });
     const [oldest] = this.#replies;
     if (this.#replies.size > REPLIES_MAX && oldest) {
-      clearTimeout(oldest[1].timer);
-      this.#replies.delete(oldest[0]);
+      const [oldestKey, oldestEntry] = oldest;
+      clearTimeout(oldestEntry.timer);
+      this.#replies.delete(oldestKey);
     }
   }
 

@@ -42,5 +42,5 @@ export interface ReceiveContext {
   /** False unless the run level is `running`. A message in transfer is completed, but no new one starts. */
   acceptsMail(): boolean;
   /** True while a second copy is required and no other gateway can take it. */
-  lacksHolder(): boolean;
+  lacksReplicaTarget(): boolean;
 }

@@ -32,7 +32,7 @@ export class DeviceSession {
   readonly isRequired: boolean;
   readonly #access: DeviceAccess;
   readonly #client: Client;
-  /** The device that has used AUTH. It stays set while the device is disabled, because it may be enabled again. */
+  /** The device that authenticated with AUTH. It stays set while the device is disabled, because it may be enabled again. */
   #authenticatedDevice: RegisteredDevice | null = null;
 
   constructor(access: DeviceAccess, client: Client, isRequired: boolean) {
@@ -82,7 +82,12 @@ export class DeviceSession {
 
   recordRejection(device: Pick<RegisteredDevice, 'name'> | null, reason: RejectionReason, detail = ''): void {
     const { activity } = this.#access;
-    activity.refused({ peer: this.#client.remoteAddress, device: device?.name ?? null, why: reason, detail });
+    activity.recordRejection({
+      peer: this.#client.remoteAddress,
+      device: device?.name ?? null,
+      why: reason,
+      detail,
+    });
   }
 
   /** Returns the rejection of a MAIL command, or null. */

@@ -27,8 +27,8 @@ export function createEtrnHandler(folder: string, { send }: Pick<Settings, 'send
   const replies = new LRUCache<string, Promise<Reply>>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
   async function isAllowed(domain: string, peerAddress: string): Promise<boolean> {
-    const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
-    const row = rowFinder(send.routes)(`postmaster@${domain}`);
+    const { createRowFinder } = await import('#node/mail/routing/mailer-table.ts');
+    const row = createRowFinder(send.routes)(`postmaster@${domain}`);
     // The catch-all route names a smart host, not this domain's server.
     if (row === null || row.domain === '*' || row.host.startsWith('mx:')) return false;
     const { host } = row;

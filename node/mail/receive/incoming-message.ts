@@ -122,7 +122,7 @@ export class IncomingMessage implements MessageSink {
         { spoolId: this.spoolId, code: error.code, error: error.message },
         'cannot spool the message',
       );
-      if (error.code === 'not-copied') return REPLIES.notCopied;
+      if (error.code === 'not-copied') return REPLIES.replicationFailed;
       return error.code === 'spool-full' ? REPLIES.storageFull : REPLIES.localError;
     }
     return { code: 250, status: '2.0.0', text: `Ok: queued as ${this.spoolId}` };

@@ -28,7 +28,7 @@ export class LineEndRepair {
   /** Offsets count the repaired bytes. */
   #bytes = 0;
   #headerBytes = Number.POSITIVE_INFINITY;
-  #firstBare = Number.POSITIVE_INFINITY;
+  #firstBareLineEnd = Number.POSITIVE_INFINITY;
   #firstBareCr = Number.POSITIVE_INFINITY;
   /** Length of the run of CRs at the end of the input. Only its first CR has been passed on. */
   #crCount = 0;
@@ -50,8 +50,10 @@ export class LineEndRepair {
     }
     this.#bytes += repaired.length;
     this.#findBinaryLabel(asBuffer(repaired));
-    const forbidden = this.#scope === 'body' ? this.#firstBare : this.#firstBareCr;
-    return forbidden < this.#headerBytes || (hasBareLineEnd && this.#hasBinaryPart) ? null : repaired;
+    const firstForbiddenOffset = this.#scope === 'body' ? this.#firstBareLineEnd : this.#firstBareCr;
+    return firstForbiddenOffset < this.#headerBytes || (hasBareLineEnd && this.#hasBinaryPart)
+      ? null
+      : repaired;
   }
 
   /** The bytes that complete a message whose last byte is a CR. */
@@ -71,7 +73,7 @@ export class LineEndRepair {
         continue;
       }
       if (crCount !== (byte === LF ? 1 : 0))
-        this.#firstBare = Math.min(this.#firstBare, this.#bytes + length);
+        this.#firstBareLineEnd = Math.min(this.#firstBareLineEnd, this.#bytes + length);
       if (byte === LF && crCount === 0) out[length++] = CR;
       else if (byte !== LF && crCount > 0) {
         this.#firstBareCr = Math.min(this.#firstBareCr, this.#bytes + length);
@@ -86,7 +88,7 @@ export class LineEndRepair {
 
   #findBinaryLabel(piece: Buffer): void {
     if (this.#hasBinaryPart) return;
-    // Base64 has no colon, and searching for a rare octet is many times faster.
+    // Fast pre-check: Base64 has no colon, and `inary` matches both `binary` and `Binary`.
     const mayHaveLabel = piece.includes(':') && (piece.includes('inary') || piece.includes('INARY'));
     const text = piece.toString('latin1', 0, mayHaveLabel ? piece.length : LABEL_BYTES_MAX);
     this.#hasBinaryPart = BINARY_LABEL.test(this.#tail + text);

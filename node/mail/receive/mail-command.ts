@@ -18,7 +18,7 @@ export type Sender = Omit<Envelope, 'recipients'> & {
 };
 
 type Parsed<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reply: Reply };
-type Parameters = ReadonlyMap<string, string | null>;
+type EsmtpParameters = ReadonlyMap<string, string | null>;
 
 const ENVID_CHARS_MAX = 100; // RFC 3461 §4.4
 const ORCPT_CHARS_MAX = 500; // RFC 3461 §4.2
@@ -114,7 +114,7 @@ function needsUtf8(path: string, smtpUtf8: boolean): boolean {
 }
 
 /** RFC 5321 §4.1.2 `esmtp-param`; each at most once. */
-function readParameters(text: string, supported: readonly string[]): Parameters | Reply {
+function readParameters(text: string, supported: readonly string[]): EsmtpParameters | Reply {
   const parameters = new Map<string, string | null>();
   for (const word of text.split(' ')) {
     if (word === '') continue;

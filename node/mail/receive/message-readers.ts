@@ -54,7 +54,7 @@ export function createChunkConsumer(
 /** After the last chunk, which may end in a CR. */
 export function endChunks(sink: MessageSink, { reader, repair }: LineHandling): void {
   reader.finish();
-  if (reader.bareLineEnd) void push(sink, repair?.finish() ?? null);
+  if (reader.hasBareLineEnd) void push(sink, repair?.finish() ?? null);
 }
 
 function pushAll(
@@ -62,10 +62,10 @@ function pushAll(
   pieces: readonly Uint8Array[],
   { reader, repair }: LineHandling,
 ): Promise<void> | undefined {
-  if (reader.bareLineEnd && repair === null) return sink.reject(REPLIES.bareLineEnds);
+  if (reader.hasBareLineEnd && repair === null) return sink.reject(REPLIES.bareLineEnds);
   let backpressure: Promise<void> | undefined;
   for (const piece of pieces) {
-    backpressure = push(sink, repair ? repair.repair(piece, reader.bareLineEnd) : piece) ?? backpressure;
+    backpressure = push(sink, repair ? repair.repair(piece, reader.hasBareLineEnd) : piece) ?? backpressure;
   }
   return backpressure;
 }

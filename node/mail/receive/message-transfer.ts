@@ -262,5 +262,6 @@ export class MessageTransfer {
 /** Returns null for a transaction that can be resumed: its offsets count the bytes as the client sent them. */
 function createLineEndRepair({ checkpoint, isFromDevice, isFromCloud }: Transaction): LineEndRepair | null {
   if (checkpoint !== null) return null;
-  return new LineEndRepair(isFromDevice ? 'all' : isFromCloud ? 'body' : 'unambiguous');
+  if (isFromDevice) return new LineEndRepair('all');
+  return new LineEndRepair(isFromCloud ? 'body' : 'unambiguous');
 }

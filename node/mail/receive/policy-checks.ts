@@ -52,7 +52,7 @@ export function traceConnection(
   journal.write({ atMs: Date.now(), ...record, spoolId: null, sender: null, recipients: [], sizeBytes: 0 });
 }
 
-const TOO_MANY = {
+const RATE_LIMIT_REJECTIONS = {
   connections: POLICY_REJECTIONS.tooManyConnections,
   mails: POLICY_REJECTIONS.tooManyMessages,
   recipients: POLICY_REJECTIONS.tooManyRecipients,
@@ -61,13 +61,13 @@ const TOO_MANY = {
 function checkRate(
   rates: ReceiveContext['rates'],
   { rule }: CompiledRule,
-  limitKind: keyof typeof TOO_MANY,
+  limitKind: keyof typeof RATE_LIMIT_REJECTIONS,
   peer: string,
 ): Rejection | null {
   const limit = rule.perMinute?.[limitKind];
   return limit === undefined || rates.take(`${limitKind} ${rule.name}`, peer, limit)
     ? null
-    : TOO_MANY[limitKind];
+    : RATE_LIMIT_REJECTIONS[limitKind];
 }
 
 export async function checkMailFrom(

@@ -11,6 +11,6 @@ export function notReadyReason(context: ReceiveContext): NotReadyReason | null {
   if (spool === 'broken') return 'disk-failed';
   if (!context.acceptsMail()) return 'run-level';
   if (!context.secondCopy.accepting()) return 'drained';
-  if (context.lacksHolder()) return 'no-second-copy';
+  if (context.lacksReplicaTarget()) return 'no-second-copy';
   return spool === 'full' ? 'disk-full' : null;
 }

@@ -39,8 +39,8 @@ export interface RecipientPolicy {
   isLocalDomain(domain: string): boolean | null;
   /** The mail domain that contains the gateway's host name, or else the first one; null if there is none. */
   homeDomain(hostname: string): string | null;
-  /** Classifies a recipient in one of our domains. `ask` means that the mail server must verify it. */
-  classify(address: string): 'known' | 'unknown' | 'ask';
+  /** Classifies a recipient in one of our domains. `verify` means that the mail server must verify it. */
+  classify(address: string): 'known' | 'unknown' | 'verify';
   /** Reloads the policy. False if the cluster may know a recipient that this gateway does not know yet. */
   isUpToDate(): Promise<boolean>;
 }
@@ -57,7 +57,8 @@ export function openRecipientPolicy(
         pending = null;
       });
       const untilMs = Number(await pending);
-      current(0);
+      current(0); // A maximum age of 0 forces a reload.
+
       return Date.now() < untilMs || readTextIfExists(layout.receivePolicyUntil) === null;
     },
     isLocalDomain: (domain) => current()?.checks.has(domain) ?? null,
@@ -67,20 +68,21 @@ export function openRecipientPolicy(
     },
     classify(address) {
       const { checks, users, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
-      const lower = address.toLowerCase();
-      const at = lower.lastIndexOf('@');
-      const domain = lower.slice(at + 1);
+      const lowerAddress = address.toLowerCase();
+      const at = lowerAddress.lastIndexOf('@');
+      const domain = lowerAddress.slice(at + 1);
       const isServed = ownRules.get(domain) ?? isServedByRule;
       // Every domain has a postmaster (RFC 5321 §4.5.1).
-      if (lower.slice(0, at) === 'postmaster' || isServed(lower)) return 'known';
+      if (lowerAddress.slice(0, at) === 'postmaster' || isServed(lowerAddress)) return 'known';
       const check = checks.get(domain);
-      if (check === 'mail-server') return 'ask';
+      if (check === 'mail-server') return 'verify';
       if (check !== 'people') return 'known';
       const isUser = (candidate: string): boolean =>
         users.has(candidate) || users.has(candidate.replace(/\+[^@]*@/, '@'));
-      if (isUser(lower) || BATV_FORMS.some((form) => isUser(lower.replace(form, '$1')))) return 'known';
+      if (isUser(lowerAddress) || BATV_FORMS.some((form) => isUser(lowerAddress.replace(form, '$1'))))
+        return 'known';
       // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
-      return isRewrittenSender(lower) || lower.slice(0, at) === 'abuse' ? 'ask' : 'unknown';
+      return isRewrittenSender(lowerAddress) || lowerAddress.slice(0, at) === 'abuse' ? 'verify' : 'unknown';
     },
   };
 }

@@ -16,8 +16,8 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
 
-/** `taken`: the server accepts the recipient. */
-export type VerificationResult = 'taken' | 'refused' | 'unsure';
+/** The mail server's verdict on a recipient. */
+export type VerificationResult = 'accepted' | 'rejected' | 'unsure';
 
 export interface RecipientVerifier {
   verify(address: string): Promise<VerificationResult>;
@@ -65,16 +65,16 @@ export function createRecipientVerifier(
       performance.now() - queuedAtMs > QUEUED_MS_MAX ? 'unsure' : runProbe(server, spec, address),
     );
     if (outcome !== 'unsure')
-      cache.set(key, outcome, { ttl: outcome === 'taken' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
+      cache.set(key, outcome, { ttl: outcome === 'accepted' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
     return outcome;
   }
 
   function getServer(key: string): Server {
     const existing = servers.get(key);
     if (existing) return existing;
-    const result: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idleTimer: undefined };
-    servers.set(key, result);
-    return result;
+    const server: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idleTimer: undefined };
+    servers.set(key, server);
+    return server;
   }
 
   async function runProbe(
@@ -135,7 +135,7 @@ function findCloudRoute(clouds: readonly CloudPeer[], address: string): Destinat
  */
 async function probe(session: ProbeSession, address: string, hostname: string): Promise<VerificationResult> {
   const [firstReply = ''] = await probeRecipients(session, '', [address]);
-  if (classifyProbeReply(firstReply) !== 'refused' || ENHANCED.test(firstReply))
+  if (classifyProbeReply(firstReply) !== 'rejected' || ENHANCED_STATUS.test(firstReply))
     return classifyProbeReply(firstReply);
   const recipients = [address, `postmaster${address.slice(address.lastIndexOf('@'))}`];
   const [retryReply = '', controlReply = ''] = await probeRecipients(
@@ -158,21 +158,21 @@ async function probeRecipients(
     for (const address of recipients) replies.push(await session.sendCommand(`RCPT TO:<${address}>`));
   }
   const reset = await session.sendCommand('RSET');
-  // After a surplus reply, this one belongs to a recipient, and that recipient's to another command.
+  // An unexpected reply means that replies and commands are out of step, so none can be trusted.
   if (!/^(?:2|421)/.test(reset)) throw new Error(`unexpected reply to RSET: ${reset}`);
   return replies;
 }
 
-const ENHANCED = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
+const ENHANCED_STATUS = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
 
 /** Only a reply about the address counts as a rejection (RFC 5321 §4.2.3; enhanced codes: RFC 3463 §3.2, §3.3). */
 export function classifyProbeReply(reply: string): VerificationResult {
-  if (reply.startsWith('25')) return 'taken';
+  if (reply.startsWith('25')) return 'accepted';
   // Exchange Online's reply for an address that is not in the directory (Directory-Based Edge Blocking).
-  if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'refused';
-  const [, subject, detail = ''] = ENHANCED.exec(reply) ?? [];
-  if (subject === undefined) return /^55[013]/.test(reply) ? 'refused' : 'unsure';
+  if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'rejected';
+  const [, subject, detail = ''] = ENHANCED_STATUS.exec(reply) ?? [];
+  if (subject === undefined) return /^55[013]/.test(reply) ? 'rejected' : 'unsure';
   // 5.1.7 and 5.1.8 concern the sender's address. 5.2.1 is a disabled mailbox.
   const isAddress = subject === '1' ? !['7', '8'].includes(detail) : subject === '2' && detail === '1';
-  return isAddress ? 'refused' : 'unsure';
+  return isAddress ? 'rejected' : 'unsure';
 }

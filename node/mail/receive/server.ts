@@ -156,7 +156,7 @@ export class ReceiveServer extends SMTPServer {
     this.#peers.add(peer, 1);
     const admission: Admission = {
       connection,
-      isNamedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
+      isListedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
       isBalancer: this.#isBalancer,
       checkBalancer: () => {
         const { zone, peers, forDevices } = this.#listener;

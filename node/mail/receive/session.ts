@@ -43,13 +43,13 @@ const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const PROXY_RULE = 'proxyProtocol of this listener'; // Traced in place of a connection rule's name.
 
 type Done = () => void;
-type Facts = Omit<SessionInfo, 'receivedAtMs'>;
+type SessionFacts = Omit<SessionInfo, 'receivedAtMs'>;
 
 /** The listener's view of a connection. */
 export interface Admission {
   readonly connection: ClientConnection;
   /** Whether the listener has a list of peers that includes this address. */
-  isNamedPeer(address: string): boolean;
+  isListedPeer(address: string): boolean;
   /** Whether this is a load balancer's own address. */
   isBalancer(address: string): boolean;
   /** Runs the checks that were skipped when a load balancer connected. Called when it begins a message. */
@@ -76,7 +76,7 @@ export class ReceiveSession extends SMTPConnection {
   #certificate: ClientCertificate | null | undefined;
   #helo = '';
   #transaction: Transaction | null = null;
-  readonly #message: MessageTransfer;
+  readonly #transfer: MessageTransfer;
   #errors = 0;
   /** A message could end at an LF.LF that its author wrote, so the rest must not start another transaction. */
   #isLastTransaction = false;
@@ -109,7 +109,7 @@ export class ReceiveSession extends SMTPConnection {
     const { sessionLog = 'none' } = context.policy.current().limits;
     this.#log =
       sessionLog === 'none' || this.#isBalancer ? null : new SessionLog(context.log, this.id, sessionLog);
-    this.#message = new MessageTransfer(context, {
+    this.#transfer = new MessageTransfer(context, {
       reply: (reply) => this.#reply(reply),
       close: () => this.close(),
       divertTo: (consumer) => {
@@ -118,7 +118,7 @@ export class ReceiveSession extends SMTPConnection {
       setWaiting: (isWaiting) => {
         this._handlerPending = isWaiting; // Suspends the idle timeout.
       },
-      onMessageEnd: (incoming, reply) => this.#messageEnded(incoming, reply),
+      onMessageEnd: (incoming, reply) => this.#onMessageEnd(incoming, reply),
     });
   }
 
@@ -174,7 +174,7 @@ export class ReceiveSession extends SMTPConnection {
 
   /** True while a message is being received or synced. Shutdown waits for these sessions. */
   get isReceivingMessage(): boolean {
-    return this.#message.isOpen;
+    return this.#transfer.isOpen;
   }
 
   closeForShutdown(): void {
@@ -232,8 +232,8 @@ export class ReceiveSession extends SMTPConnection {
   /** The listener has consumed any legitimate header. The third line of a version 2 header is a single NUL. */
   #rejectProxyHeader(line: Buffer): boolean {
     if (this.#helo !== '' || !/^(PROXY |\0$)/.test(line.toString('latin1', 0, 6))) return false;
-    traceConnection(this.#context, this.#connection, REPLIES.notABalancer, PROXY_RULE);
-    this.#reply(REPLIES.notABalancer);
+    traceConnection(this.#context, this.#connection, REPLIES.proxyProtocolNotAllowed, PROXY_RULE);
+    this.#reply(REPLIES.proxyProtocolNotAllowed);
     return true;
   }
 
@@ -266,21 +266,21 @@ export class ReceiveSession extends SMTPConnection {
 
   override _resetSession(): void {
     super._resetSession();
-    this.#message.drop();
+    this.#transfer.drop();
     this.#transaction = null;
   }
 
   override _onClose(): void {
     if (!this._closed) {
       this.#admission.release();
-      this.#log?.ended(this.#sessionFacts());
+      this.#log?.logSummary(this.#sessionFacts());
       // A device is not offered AUTH without TLS, and usually disconnects by itself.
       const greetedWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
       if (this.#device.isRequired && greetedWithoutTls && !this.#isBalancer)
         this.#device.recordRejection(null, 'no-tls');
     }
     // A completely received message is spooled even if the client no longer waits for the reply.
-    if (!this._handlerPending) this.#message.interrupt();
+    if (!this._handlerPending) this.#transfer.interrupt();
     super._onClose();
   }
 
@@ -369,7 +369,7 @@ export class ReceiveSession extends SMTPConnection {
     else {
       const requireTls = this.secure && this.#ehloExtensions().includes('REQUIRETLS');
       const started = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
-      const resumed = started.ok ? this.#message.resume(started.transaction) : null;
+      const resumed = started.ok ? this.#transfer.resume(started.transaction) : null;
       if (started.ok) this.#transaction = resumed?.transaction ?? started.transaction;
       // RFC 1845 §5: the offset comes first, so there is no enhanced code.
       if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
@@ -381,7 +381,7 @@ export class ReceiveSession extends SMTPConnection {
   override handler_RCPT(command: Buffer, callback: Done): void {
     this.#checkPolicy(this.#transaction && this.#policyInput(), checkRcptTo, command, callback, () => {
       if (!this.#transaction) this.#reply(REPLIES.mailFirst);
-      else if (this.#message.isOpen) {
+      else if (this.#transfer.isOpen) {
         this.#reply(
           this.#transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.transferInProgress,
         );
@@ -399,14 +399,14 @@ export class ReceiveSession extends SMTPConnection {
 
   override handler_DATA(command: Buffer, callback: Done): void {
     const rejection =
-      this.#checkSequence(command.length === 4) ??
-      (this.#transaction?.isBinary ? REPLIES.binaryByData : null);
+      this.#checkSequence(command.length === 'DATA'.length) ??
+      (this.#transaction?.isBinary ? REPLIES.binaryRequiresBdat : null);
     if (rejection !== null) this.#reply(rejection);
-    else if (this.#message.isChunked) this.#reply(REPLIES.transferInProgress);
+    else if (this.#transfer.isChunked) this.#reply(REPLIES.transferInProgress);
     else if (!this.#isPipelined()) {
       const lfEndsLines = this._parser instanceof CommandStream && this._parser.endedWithBareLf;
       this.#isLastTransaction = lfEndsLines;
-      this.#message.receiveData(this.#transaction!, lfEndsLines);
+      this.#transfer.receiveData(this.#transaction!, lfEndsLines);
       this.send(354, 'End data with <CR><LF>.<CR><LF>');
     }
     callback();
@@ -416,7 +416,7 @@ export class ReceiveSession extends SMTPConnection {
   handler_BDAT(command: Buffer, callback: Done): void {
     const rejection =
       this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
-    this.#message.receiveChunk(command, this.#transaction, rejection, callback);
+    this.#transfer.receiveChunk(command, this.#transaction, rejection, callback);
   }
 
   /** RFC 1985 §5. */
@@ -433,13 +433,13 @@ export class ReceiveSession extends SMTPConnection {
     if (!syntaxOk) return REPLIES.syntax;
     if (!this.#transaction) return REPLIES.mailFirst;
     // The client may have connected while the gateway was still ready.
-    const { acceptsMail, secondCopy, lacksHolder } = this.#context;
-    if (!this.#message.isOpen && (!acceptsMail() || !secondCopy.accepting() || lacksHolder()))
+    const { acceptsMail, secondCopy, lacksReplicaTarget } = this.#context;
+    if (!this.#transfer.isOpen && (!acceptsMail() || !secondCopy.accepting() || lacksReplicaTarget()))
       return REPLIES.notAccepting;
     return this.#transaction.hasRecipients ? null : REPLIES.recipientFirst;
   }
 
-  #messageEnded(incoming: IncomingMessage | null, reply: Reply): void {
+  #onMessageEnd(incoming: IncomingMessage | null, reply: Reply): void {
     if (reply.code < 300) this.#errors = 0;
     if (incoming) this.#transaction?.traceEnd(incoming, reply);
     this._resetSession();
@@ -448,7 +448,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** The session's attributes, including device authentication. A message gets a snapshot at its MAIL command. */
-  #sessionFacts(): Facts {
+  #sessionFacts(): SessionFacts {
     const facts = this.#connectionFacts();
     const deviceAuth = this.#authenticatedDevice(facts);
     return deviceAuth
@@ -457,7 +457,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** The session facts without device authentication. */
-  #connectionFacts(): Facts {
+  #connectionFacts(): SessionFacts {
     const cipher = this.tlsOptions || null;
     if (this.#certificate === undefined && this.#hasModernTls)
       this.#certificate = readClientCertificate(this._socket);
@@ -479,7 +479,7 @@ export class ReceiveSession extends SMTPConnection {
 
   // Device authentication
 
-  #authenticatedDevice(facts: Facts): DeviceAuthentication | null {
+  #authenticatedDevice(facts: SessionFacts): DeviceAuthentication | null {
     return this.#isBalancer ? null : this.#device.identify(facts);
   }
 
@@ -531,7 +531,10 @@ export class ReceiveSession extends SMTPConnection {
     callback: Done,
     proceed: () => void,
   ): void {
-    if (input === null) return void proceed();
+    if (input === null) {
+      proceed();
+      return;
+    }
     void check(this.#context, input, command)
       .catch((error: Error) => {
         this.#context.log.error({ error: error.message }, 'connection policy check failed');
@@ -614,9 +617,9 @@ export class ReceiveSession extends SMTPConnection {
     trustsLogin: boolean,
   ): Partial<SessionInfo> {
     const isAuthenticated = trustsLogin && typeof login === 'string';
-    const isNamed = address === undefined || (address !== null && this.#admission.isNamedPeer(address));
+    const isListedPeer = address === undefined || (address !== null && this.#admission.isListedPeer(address));
     return {
-      zone: isAuthenticated || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
+      zone: isAuthenticated || (this.#listener.zone === 'inside' && isListedPeer) ? 'inside' : 'outside',
       authenticatedAs: isAuthenticated ? login : null,
       ...(typeof name === 'string' && { peerName: name }),
       ...(typeof helo === 'string' && { helo }),

@@ -43,7 +43,7 @@ const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and gre
 const STOP_WAIT_MS = 10_000; // For messages in transfer; half of the supervisor's timeout.
 const STOP_LINGER_MS = 500; // Lets the last replies be sent.
 const POLL_MS = 20;
-const HOLDER_POLL_MS = 250;
+const REPLICA_POLL_MS = 250;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const publicKey = await waitForSpoolPublicKey(layout.spoolPublicKey, log);
@@ -67,7 +67,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'receive', { onError }));
   let stopping = false;
-  let lacksHolder = false;
+  let lacksReplicaTarget = false;
   const runLevel = followRunLevel(layout, log);
   const secondCopy = shutdown.add(createSecondCopy(layout, settings.node, log));
   shutdown.add(spool); // Closed before `secondCopy`, which its last commits need.
@@ -99,7 +99,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     logHead: () => readPublishedHead(layout.publishedHead),
     isStopping: () => stopping,
     acceptsMail: () => runLevel() === 'running',
-    lacksHolder: () => lacksHolder,
+    lacksReplicaTarget: () => lacksReplicaTarget,
   };
   const listeners = [...settings.receive.listeners, ...buildDeviceListeners(settings)];
   const certificate = await loadListenerCertificate({ settings, layout, log }, 'receive');
@@ -107,18 +107,18 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const servers = listeners.map(
     (listener) => new ReceiveServer(listener, certificate.initial, context, peers),
   );
-  for (const server of servers) server.certificateForName = certificate.forName;
+  for (const server of servers) server.certificateForName = certificate.selectForName;
   certificate.onChange((renewed) => {
     for (const server of servers) server.useCertificate(renewed);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
   await waitUntil(REPLICA_WAIT_MS, () => secondCopy.isReady());
-  const checkHolders = async (): Promise<void> => {
-    lacksHolder = await secondCopy.lacksHolder();
+  const checkReplicaTargets = async (): Promise<void> => {
+    lacksReplicaTarget = await secondCopy.lacksHolder();
   };
-  await checkHolders();
+  await checkReplicaTargets();
   shutdown.add(
-    poll(HOLDER_POLL_MS, checkHolders, (error) =>
+    poll(REPLICA_POLL_MS, checkReplicaTargets, (error) =>
       log.error({ error: error.message }, 'cannot check the other gateways'),
     ),
   );

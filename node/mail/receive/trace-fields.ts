@@ -86,6 +86,7 @@ const NAME_CHARS_MAX = 100; // No real field name is longer.
 export interface GeneratedFields {
   /** To be prepended to the message. */
   readonly bytes: Buffer;
+  /** The generated Message-ID; null if none was added. */
   readonly messageIdMade: string | null;
 }
 

@@ -184,7 +184,7 @@ export class Transaction {
         : REPLIES.notUpToDate;
     if (!isLocalDomain) return REPLIES.relayDenied;
     if (classification === 'unknown') return REPLIES.noSuchRecipient;
-    if (classification === 'ask' && (await verifier.verify(address)) === 'refused')
+    if (classification === 'verify' && (await verifier.verify(address)) === 'rejected')
       return REPLIES.noSuchRecipient;
     return null;
   }
@@ -206,7 +206,7 @@ export class Transaction {
 
   traceEnd(incoming: IncomingMessage, reply: Reply): void {
     this.#context.journal.write({
-      ...traceFields(incoming.session, reply, reply.code < 300 ? 'received' : 'refused'),
+      ...buildTraceRecordFields(incoming.session, reply, reply.code < 300 ? 'received' : 'refused'),
       spoolId: incoming.spoolId,
       sender: this.#sender.sender,
       recipients: [...this.#recipients.keys()],
@@ -255,7 +255,7 @@ export function traceRejection(
 ): void {
   const text = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
   context.journal.write({
-    ...traceFields(session, reply, 'refused'),
+    ...buildTraceRecordFields(session, reply, 'refused'),
     spoolId: null,
     sender: sender ?? text,
     recipients: sender === null ? [] : [text],
@@ -264,7 +264,7 @@ export function traceRejection(
   });
 }
 
-function traceFields(session: Facts, reply: Reply, event: 'received' | 'refused') {
+function buildTraceRecordFields(session: Facts, reply: Reply, event: 'received' | 'refused') {
   return {
     atMs: Date.now(),
     event,

@@ -4,10 +4,10 @@ import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   createRetryPolicyLookup,
   createRouter,
+  createRowFinder,
   domainOf,
   type HopTarget,
   type RouteRow,
-  rowFinder,
 } from './mailer-table.ts';
 
 export interface RouteExplanation {
@@ -45,7 +45,7 @@ export function explainRoute(
   via?: string,
 ): RouteExplanation {
   const isMatch = (row: RouteRow): boolean =>
-    via === undefined ? rowFinder([row])(address) !== null : row.name === via;
+    via === undefined ? createRowFinder([row])(address) !== null : row.name === via;
   const matches = send.routes.flatMap((row, index) => (isMatch(row) ? [index + 1] : []));
   const named = send.routes.flatMap(({ name }) => (name === undefined || name === via ? [] : [name]));
   const [first = null, ...passedOver] = matches;
@@ -65,7 +65,10 @@ export function explainRoute(
     ...(via !== undefined && { name: via }),
     ...(named.length > 0 && { named }),
     passedOver,
-    hops: [toHop(spec.target, spec.port), ...(spec.others ?? []).map((hop) => toHop(hop.target, hop.port))],
+    hops: [
+      toHop(spec.target, spec.port),
+      ...(spec.fallbackHops ?? []).map((hop) => toHop(hop.target, hop.port)),
+    ],
     takeTurns: spec.spread ?? false,
     tls: spec.tls,
     user: spec.user,

@@ -35,7 +35,7 @@ export interface DestinationSpec {
   readonly target: HopTarget;
   readonly port: number;
   /** Fallback hosts, tried in order if `target` is unreachable or defers. With `spread`, all are used round-robin. */
-  readonly others?: readonly { readonly target: HopTarget; readonly port: number }[];
+  readonly fallbackHops?: readonly { readonly target: HopTarget; readonly port: number }[];
   readonly spread?: boolean;
   readonly tls: TlsLevel;
   readonly user: string | null;
@@ -47,8 +47,8 @@ export interface DestinationSpec {
   /** The route is approved for the rules' `tls` method. */
   readonly isApproved?: true;
   /** Only a server that is authenticated at this level may be used. */
-  readonly boundTo?: VerifiedTlsLevel;
-  /** No server is tried, because the route cannot meet `boundTo`. */
+  readonly requiredTlsLevel?: VerifiedTlsLevel;
+  /** No server is tried, because the route cannot meet `requiredTlsLevel`. */
   readonly isUnverifiable?: true;
   readonly limits?: HopLimits;
   /** The gateway's credentials for a cloud mail server (node/mail/send/cloud-routes.ts). */
@@ -59,7 +59,7 @@ export interface DestinationSpec {
     readonly prefixHeader: (header: QueueHeader) => Buffer;
   };
   /** One of this gateway's own listeners. */
-  readonly isOwn?: true;
+  readonly isOwnListener?: true;
   /** A webmail server, which uses HTTPS instead of SMTP (node/mail/send/webmail/). */
   readonly webmail?: WebmailTls;
   /** If set, no connection is attempted and messages are deferred with this reason. */
@@ -79,8 +79,8 @@ const requiringTls = (spec: DestinationSpec): DestinationSpec => ({
 });
 
 /** Whether the destination is the domain's own mail servers, and nothing else. */
-export const isDirect = ({ target, others }: DestinationSpec, domain: string): boolean =>
-  target.kind === 'mx' && target.domain === domain && others === undefined;
+export const isDirect = ({ target, fallbackHops }: DestinationSpec, domain: string): boolean =>
+  target.kind === 'mx' && target.domain === domain && fallbackHops === undefined;
 
 /** The result gets its own connections. The routes may have changed since the message was bound to the level. */
 export function bindToTlsLevel(
@@ -93,8 +93,13 @@ export function bindToTlsLevel(
     spec.deferralReason !== undefined ||
     (level === 'listed' ? spec.isApproved : isDirect(spec, domainOf(address)));
   return canMeetLevel
-    ? { ...spec, key: `${spec.key}/${level}`, boundTo: level, ...(level === 'listed' && { tls: 'verified' }) }
-    : { ...spec, key: `${spec.key}/unverifiable`, boundTo: level, isUnverifiable: true };
+    ? {
+        ...spec,
+        key: `${spec.key}/${level}`,
+        requiredTlsLevel: level,
+        ...(level === 'listed' && { tls: 'verified' }),
+      }
+    : { ...spec, key: `${spec.key}/unverifiable`, requiredTlsLevel: level, isUnverifiable: true };
 }
 
 const SMTP_PORT = 25;
@@ -126,7 +131,7 @@ export function compilePattern(pattern: string): (address: string, domain: strin
 }
 
 /** The returned function finds the row for an address, or null if none matches. */
-export function rowFinder(rows: readonly RouteRow[]): (address: string) => RouteRow | null {
+export function createRowFinder(rows: readonly RouteRow[]): (address: string) => RouteRow | null {
   const table = rows
     .filter(({ name }) => name === undefined)
     .map((row) => ({ row, matches: compilePattern(row.domain) }));
@@ -158,13 +163,13 @@ export function findOwnListener({ listeners }: Settings['receive']): Destination
   const key = `own/${host}:${port}`;
   const target = { kind: 'host', host } as const;
   // The traffic stays on this machine, so TLS need not be enforced.
-  return { key, target, port, isOwn: true, tls: 'opportunistic', user: null, passwordFile: null };
+  return { key, target, port, isOwnListener: true, tls: 'opportunistic', user: null, passwordFile: null };
 }
 
 /** `listener` is where mail for another organisation in this cluster re-enters the gateway. */
 export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): Router {
-  const findRow = rowFinder(rows);
-  return (address, requireTls, reentersGateway = false, header = undefined) => {
+  const findRow = createRowFinder(rows);
+  return (address, requireTls, reentersGateway = false, header) => {
     if (reentersGateway && listener) return listener;
     const domain = domainOf(address);
     const name = header?.route;
@@ -195,7 +200,7 @@ function mxDestination(domain: string, tls: TlsLevel): DestinationSpec {
 function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
   const target = toHopTarget(host, domain);
-  const others = otherHosts.flatMap((text) => {
+  const fallbackHops = otherHosts.flatMap((text) => {
     const parsed = parseNextHop(text);
     return parsed === null ? [] : [{ target: toHopTarget(parsed.host, domain), port: parsed.port ?? port }];
   });
@@ -207,14 +212,14 @@ function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel): Destin
   // Rows with different options do not share connections to the same server.
   const options = [
     ...(row.user === undefined ? [] : [row.user]),
-    ...(others.length > 0 ? [[...otherHosts, spread ? 'spread' : ''].join(' ')] : []),
+    ...(fallbackHops.length > 0 ? [[...otherHosts, spread ? 'spread' : ''].join(' ')] : []),
     ...(hasLimits ? [`${connectionsMax ?? ''}x${mailsPerMinute ?? ''}`] : []),
   ];
   return {
     key: [`${firstHop}/${tls}`, ...options].join('/'),
     target,
     port,
-    ...(others.length > 0 ? { others, spread } : {}),
+    ...(fallbackHops.length > 0 ? { fallbackHops, spread } : {}),
     tls,
     ...(row.tlsMethod && { isApproved: true }),
     user: row.user ?? null,
@@ -262,7 +267,7 @@ export function createRetryPolicyLookup(send: Settings['send']): RetryPolicyLook
     (row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined,
   );
   if (!hasOverrides) return () => send;
-  const findRow = rowFinder(send.routes);
+  const findRow = createRowFinder(send.routes);
   return (address, route) => {
     const row = route === undefined ? findRow(address) : findNamedRoute(send.routes, route);
     return {

@@ -57,13 +57,13 @@ const UNKNOWN_ROUTE: Omit<CloudRoute, 'name'> = {
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
   let routes: readonly CloudRoute[] = [];
   const read = createSealedFileReader<CloudFile>(path, openBox);
-  const contexts = new Map<string, SmtpTlsOptions>();
+  const tlsOptionsCache = new Map<string, SmtpTlsOptions>();
 
   async function run(): Promise<void> {
     const file = await read();
     if (file === 'unchanged') return;
     routes = file?.servers ?? [];
-    contexts.clear();
+    tlsOptionsCache.clear();
   }
 
   for (let tries = 1; ; tries += 1) {
@@ -83,12 +83,14 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   ): { route: CloudRoute; direction: Direction } | null {
     const domain = domainOf(address);
     if (cloud?.test) {
-      const test = routes.find(({ name }) => name === cloud.test?.server);
+      const testRoute = routes.find(({ name }) => name === cloud.test?.server);
       // `way` is the digest of the route that the test message was created for.
-      const isCurrent = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
-      const route = isCurrent ? test : { ...UNKNOWN_ROUTE, name: cloud.test.server };
+      const isCurrent =
+        testRoute && routeDigest(testRoute, testRoute.identity?.certificate) === cloud.test.way;
+      const route = isCurrent ? testRoute : { ...UNKNOWN_ROUTE, name: cloud.test.server };
       return { route, direction: route.domains.includes(domain) ? 'in' : 'out' };
     }
+    // `returns`: the gateway delivers processed mail back through this cloud server.
     const mailboxRoute = routes.find(({ returns, domains }) => returns && domains.includes(domain));
     if (mailboxRoute) return { route: mailboxRoute, direction: 'in' };
     const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
@@ -96,12 +98,12 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   }
 
   function getTlsOptions(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
-    const cached = contexts.get(key);
+    const cached = tlsOptionsCache.get(key);
     if (cached) return cached;
     const extraCas = caFile === null ? [] : [readPemFile(caFile)];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
     const result = createSmtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
-    contexts.set(key, result);
+    tlsOptionsCache.set(key, result);
     return result;
   }
 
@@ -129,8 +131,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 
   return {
     wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
-      const isChosen = reentersGateway || header?.route !== undefined;
-      const found = routes.length === 0 || isChosen || !header ? null : findRoute(address, header);
+      const hasExplicitRoute = reentersGateway || header?.route !== undefined;
+      const found = routes.length === 0 || hasExplicitRoute || !header ? null : findRoute(address, header);
       return found
         ? toDestinationSpec(found.route, found.direction)
         : fallback(address, requireTls, reentersGateway, header);

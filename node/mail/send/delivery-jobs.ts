@@ -188,7 +188,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     if (triesNextServer) {
       for (const index of deferred.keys()) open.add(index);
       deferred.clear();
-      return 'next';
+      return 'next-server';
     }
     if (result === 'done') finish(attempt, lastWrite);
     return result;

@@ -20,7 +20,7 @@ export function parseDomainPattern(pattern: string): DomainPattern {
   return {
     matches,
     hasWaitingRecipient: (message) =>
-      // Queued addresses are canonical, except that older versions may have written upper case.
+      // Searches the raw journal line before parsing it. Non-ASCII or upper-case domains need the full check.
       (message.line.includes(domain) || /[^\x00-\x7f]|@[^"]*[A-Z]/.test(message.line)) &&
       parseQueuedState(message).recipients.some(
         ({ state, address }) => state === 'waiting' && matches(address),

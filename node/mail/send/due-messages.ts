@@ -77,7 +77,8 @@ export function createDueIndex({ journal, destinations, longestWaitMs }: DuePort
   /** Returns the message if it is due. One that belongs to a later bucket is moved there. */
   function getIfDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
     const message = journal.waiting.get(queueId);
-    if (message?.held === (from === readyHeld)) {
+    const expectsHeld = from === readyHeld;
+    if (message?.held === expectsHeld) {
       const atMs = dueTimeMs(message, nowMs);
       if (bucketIndex(atMs) <= bucketIndex(nowMs)) return atMs <= nowMs ? message : null;
     }

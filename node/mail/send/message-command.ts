@@ -9,7 +9,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
-import { type Attempt, stateDuring } from './attempts/attempt.ts';
+import { type Attempt, toInterimState } from './attempts/attempt.ts';
 import { parseDomainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import { parseQueuedState, type StateJournal } from './queue/state-journal.ts';
@@ -21,7 +21,7 @@ const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the 
 export interface MessageCommandPorts {
   readonly journal: StateJournal;
   readonly scheduler: Pick<Scheduler, 'submit' | 'tryNow' | 'register' | 'getAttempt' | 'idle'>;
-  readonly settlement: Pick<Settlement, 'removed'>;
+  readonly settlement: Pick<Settlement, 'removeFromQueue'>;
   readonly trace: SendTrace;
   readonly now: () => number;
 }
@@ -49,7 +49,7 @@ export async function applyCommand(
 
   const attempt = scheduler.getAttempt(queueId);
   // A held report expires, unless an operator has acted on it.
-  const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : parseQueuedState(entry);
+  const { heldUntilMs: _, ...state } = attempt ? toInterimState(attempt, now()) : parseQueuedState(entry);
   const waiting = waitingAddresses(state);
   const affected = domain === undefined ? waiting : waiting.filter(parseDomainPattern(domain).matches);
   const trace = (event: SendTraceRecord['event']): void => {
@@ -76,7 +76,7 @@ export async function applyCommand(
   if (act === 'return' && (state.kind !== 'mail' || state.sender === null)) return { outcome: 'no-sender' };
   if (act === 'delete' && !attempt && affected.length === waiting.length) {
     trace('removed'); // It need not be opened, so this also works for a damaged file.
-    await ports.settlement.removed(queueId);
+    await ports.settlement.removeFromQueue(queueId);
     return { outcome: 'done' };
   }
 

@@ -77,15 +77,15 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
     }
     const command = queueCommandSchema.safeParse(parseJsonOrNull(text)).data;
     if (!command) log.warn('unreadable queue command dropped');
-    const queuedByMs = backlog.has(name) ? parseCommandTime(name) : Number.POSITIVE_INFINITY;
-    const applied = command ? await run(command, queuedByMs) : [];
+    const queuedBeforeMs = backlog.has(name) ? parseCommandTime(name) : Number.POSITIVE_INFINITY;
+    const applied = command ? await run(command, queuedBeforeMs) : [];
     if (isStopped) return; // It may be incomplete, and runs again at the next start.
     rmSync(path, { force: true });
     void report(path, applied); // The next command does not wait for running SMTP transactions.
   }
 
-  /** `queuedByMs`: a command for a domain skips the messages that were queued after this time. */
-  async function run(command: QueueCommand, queuedByMs: number): Promise<AppliedCommand[]> {
+  /** `queuedBeforeMs`: a command for a domain skips the messages that were queued after this time. */
+  async function run(command: QueueCommand, queuedBeforeMs: number): Promise<AppliedCommand[]> {
     if (command.command === 'forget') {
       for (const queueId of command.queueIds) ports.fence.forget(toSpoolId(queueId));
       await journal.forget(command.queueIds);
@@ -95,6 +95,7 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
       const { command: act, queueId, ...args } = command;
       return [await applyCommand(ports, queueId, { act, ...args })];
     }
+    // A command without an action of its own is a retry.
     const { command: _, ...args } = { act: 'retry' as const, ...command };
     const domain = parseDomainPattern(args.domain);
     await scheduler.register();
@@ -104,7 +105,7 @@ export function createCommandRunner(ports: CommandPorts): CommandRunner {
       const isSkipped = (args.act === 'retry' && message.held) || (args.act === 'release' && !message.held);
       return !isSkipped &&
         domain.hasWaitingRecipient(message) &&
-        parseQueuedState(message).queuedAtMs <= queuedByMs
+        parseQueuedState(message).queuedAtMs <= queuedBeforeMs
         ? [queueId]
         : [];
     });

@@ -136,11 +136,11 @@ function composeReport(
 ): readonly Uint8Array[] {
   const { header } = report;
   const id = hash('sha256', queueId).slice(0, 32);
-  const toOutside = header.zone === 'inside';
-  const ourAddress = toOutside ? (report.recipients[0]?.recipient.address ?? '') : sender;
+  const isExternalSender = header.zone === 'inside';
+  const localAddress = isExternalSender ? (report.recipients[0]?.recipient.address ?? '') : sender;
   return buildDsn({
-    letterhead: getLetterhead(ourAddress, header.language ?? 'en'),
-    toOutside,
+    letterhead: getLetterhead(localAddress, header.language ?? 'en'),
+    isExternalSender,
     kind: report.kind,
     languages: reportLanguages(header.language),
     reportingMta: hostname,
@@ -154,9 +154,9 @@ function composeReport(
     original: original === null ? null : parseHeader(original.headerBytes, 0),
     content: original?.content ?? undefined,
     // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
-    opened: toOutside || header.envelope.requireTls,
+    wasDecrypted: isExternalSender || header.envelope.requireTls,
     customText: customReportTexts(report),
-    recipients: report.recipients.map((entry) => toDsnRecipient(report, entry, toOutside)),
+    recipients: report.recipients.map((entry) => toDsnRecipient(report, entry, isExternalSender)),
   });
 }
 
@@ -171,11 +171,11 @@ const customReportTexts = ({
 function toDsnRecipient(
   report: Report,
   { recipient, result }: ReportedRecipient,
-  toOutside: boolean,
+  isExternalSender: boolean,
 ): DsnRecipient {
   const { nextHop = '' } = result;
   // The next hop's reply could reveal the address that is hidden from the sender.
-  const isGeneric = toOutside || recipient.knownAs !== undefined;
+  const isGeneric = isExternalSender || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
   const text = result.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : result.text;
   return {

@@ -14,12 +14,12 @@ import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import {
   type Attempt,
   asRedundantCopy,
-  type Group,
+  createUnreadableState,
+  type DestinationGroup,
   groupByDestination,
   isCancelledOrHeld,
   newAttempt,
-  stateDuring,
-  unknownState,
+  toInterimState,
 } from './attempts/attempt.ts';
 import type { RetrySettings } from './attempts/retry-schedule.ts';
 import { createDeliveryJobs, DAMAGED } from './delivery-jobs.ts';
@@ -171,7 +171,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
     inFlight.set(queueId, attempt);
     const groups = isCancelledOrHeld(attempt)
       ? []
-      : withCapacity(attempt, groupByDestination(attempt, ports.router));
+      : filterByCapacity(attempt, groupByDestination(attempt, ports.router));
     attempt.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) finish(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
@@ -204,7 +204,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
       unregistered.delete(queueId);
       // An attempt that is ending writes its own entry.
       if (stopped || current === null || attempt?.openJobs === 0 || !isUnknown(queueId)) continue;
-      written.push(journal.put(stateDuring(current, now())));
+      written.push(journal.put(toInterimState(current, now())));
       retryIndex.reschedule(queueId);
     }
     await Promise.all(written);
@@ -236,7 +236,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
   async function onOpenFailed(queueId: string, error: NodeJS.ErrnoException): Promise<void> {
     if (journal.isFinished(queueId)) return;
     if (error.code === 'ENOENT') {
-      if (journal.waiting.has(queueId)) await settlement.removed(queueId); // Someone removed the file by hand.
+      if (journal.waiting.has(queueId)) await settlement.removeFromQueue(queueId); // Someone removed the file by hand.
       return;
     }
     log.error({ queueId, error: error.message }, 'cannot open queued message');
@@ -244,12 +244,12 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
     const entry = journal.waiting.get(queueId);
     const { cancellations: _, ...state } = entry
       ? parseQueuedState(entry)
-      : unknownState(queueId, now(), ports.lifetimeMs);
+      : createUnreadableState(queueId, now(), ports.lifetimeMs);
     await journal.put({ ...state, held: true, lastAnswer: DAMAGED });
   }
 
   /** Drops the groups whose destination is full. They keep waiting on disk. */
-  function withCapacity(attempt: Attempt, groups: Group[]): Group[] {
+  function filterByCapacity(attempt: Attempt, groups: DestinationGroup[]): DestinationGroup[] {
     const resumedDestinations = forcedRetries.get(attempt.queueId);
     forcedRetries.delete(attempt.queueId);
     return groups.filter(({ spec }) => {

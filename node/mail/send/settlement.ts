@@ -20,8 +20,8 @@ import {
   type Attempt,
   recipientAt,
   recordResult,
-  stateAfter,
-  stateDuring,
+  toFinalState,
+  toInterimState,
   waitingIndices,
 } from './attempts/attempt.ts';
 import { createAttemptCheckpointer } from './attempts/attempt-checkpoints.ts';
@@ -35,9 +35,9 @@ import type { StateJournal } from './queue/state-journal.ts';
 import { CANCELLED_TEXTS, type EnqueueReport, isReportRequested, type ReportKind } from './reports.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
-const FAILED_CHECK = /^5\.7\.2[0-7]$/;
+const FAILED_CHECK_STATUS = /^5\.7\.2[0-7]$/;
 /** Exim has no enhanced status codes. */
-const POLICY = /^5\.(?:7\.\d+|0\.0)$/;
+const POLICY_STATUS = /^5\.(?:7\.\d+|0\.0)$/;
 const VERDICT = /\b(?:SPF|DMARC|spam(?:assassin)?|phish\w*|virus\w*|malware|infected)\b/i;
 /** Default replies of filters that name no such verdict: rspamd, Gmail, Proxmox, Postfix's header checks and milters, Exim. */
 const CONTENT_VERDICT =
@@ -70,7 +70,7 @@ export interface Settlement {
   /** Called when all destinations have finished. The message is then removed or deferred. */
   finishAttempt(attempt: Attempt): Promise<void>;
   /** Removes an undelivered message from the queue. */
-  removed(queueId: string): Promise<void>;
+  removeFromQueue(queueId: string): Promise<void>;
   /** Removes an expired held report and traces that. */
   removeExpired(state: QueuedState): Promise<void>;
   /** Removes the file of a message that has already left, and reports that to the cluster. */
@@ -122,7 +122,10 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     }
   }
 
-  /** Returns false if the report could not be queued, in which case its recipients must not be marked yet. */
+  /**
+   * Returns false if the report could not be queued, in which case its recipients must not be marked yet.
+   * `serial` starts with r (relayed), f (failed), d (delayed), x (expired) or b (bounced by an operator).
+   */
   async function queueReport(
     attempt: Attempt,
     kind: ReportKind,
@@ -194,10 +197,10 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (connection && !connection.offer.dsn)
       await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${reportSerial(accepted)}`);
     recordResults(attempt, accepted, acceptedResults);
-    const { queueId, then } = attempt.header;
+    const { queueId, then: followUps } = attempt.header;
     const spoolId = toSpoolId(queueId);
     // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
-    if (accepted.length > 0 && !then)
+    if (accepted.length > 0 && !followUps)
       progress.notify({ type: 'delivered', spoolId, queueId, to: addressesAt(attempt, accepted) });
     recordResults(attempt, deferred, deferredResults);
     if (attempt.header.unverifiedSender && failedResults.some(isFilterRejection)) attempt.isFiltered = true;
@@ -227,7 +230,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (attempt.hasResult && !attempt.unreadable && !reasons.includes(attempt.lastAnswer))
       attempt.lastAnswer = reasons.at(-1) ?? NOT_TRIED;
     if (attempt.held || attempt.unreadable)
-      return journal.put({ ...stateDuring(attempt, now()), held: true });
+      return journal.put({ ...toInterimState(attempt, now()), held: true });
     const step = planNextStep(
       attempt,
       waiting,
@@ -242,8 +245,11 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (!mayBounce(attempt) && waiting.every((index) => undeliverable.has(index)))
       return quarantine(attempt, waiting);
     if (step.expired.length > 0 && mayBounce(attempt)) {
-      const isAll = step.expired.length === waiting.length;
-      if ((await giveUp(attempt, step.expired, isAll ? 'x' : `x${step.expired[0]}`)) && isAll)
+      const haveAllExpired = step.expired.length === waiting.length;
+      if (
+        (await giveUp(attempt, step.expired, haveAllExpired ? 'x' : `x${step.expired[0]}`)) &&
+        haveAllExpired
+      )
         return removeFromQueue(attempt.queueId);
     }
     const remaining = waitingIndices(attempt);
@@ -261,7 +267,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
       );
       trace(attempt, 'delayed', addressesAt(attempt, reported), '', null);
     }
-    await journal.put(stateAfter(attempt, { nextAtMs: step.nextAtMs, held: false, delayNotified }));
+    await journal.put(toFinalState(attempt, { nextAtMs: step.nextAtMs, held: false, delayNotified }));
   }
 
   /** Returns false when the bounce cannot be queued at the moment. */
@@ -297,7 +303,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     const expiry = isExternal ? { heldUntilMs: Math.min(now() + ports.lifetimeMs, expiresAtMs) } : {};
     ports.log.error({ queueId, answer: attempt.lastAnswer }, 'undeliverable report put on hold');
     traceResults(attempt, 'held', waiting, getLastResults(attempt, waiting));
-    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified, ...expiry }));
+    await journal.put(toFinalState(attempt, { nextAtMs: now(), held: true, delayNotified, ...expiry }));
   }
 
   /** A bounce would reach somebody who never sent the message (RFC 5321 §6.2). An administrator decides. */
@@ -309,7 +315,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     ports.log.warn({ queueId, why: reason }, 'undeliverable message quarantined');
     traceResults(attempt, 'held', waiting, results, { prefix });
     attempt.lastAnswer = `${prefix}${results[0]?.text}`;
-    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified }));
+    await journal.put(toFinalState(attempt, { nextAtMs: now(), held: true, delayNotified }));
   }
 
   async function removeExpired(state: QueuedState): Promise<void> {
@@ -337,7 +343,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
   }
 
   async function removeFromQueue(queueId: string): Promise<void> {
-    await journal.gone(queueId);
+    await journal.markFinished(queueId);
     dropFile(queueId);
   }
 
@@ -349,7 +355,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (spoolId !== null) progress.notify({ type: 'gone', spoolId, queueId });
   }
 
-  return { applyResults, finishAttempt, removed: removeFromQueue, removeExpired, dropFile };
+  return { applyResults, finishAttempt, removeFromQueue, removeExpired, dropFile };
 }
 
 interface TraceDetails {
@@ -394,8 +400,8 @@ function retainRejected(attempt: Attempt, index: number, result: DeliveryResult)
 /** Reconstructs a recipient's last result from the text and server stored in the journal. */
 function getLastResult(attempt: Attempt, index: number): DeliveryResult {
   const { answer: recipientReply, nextHop } = attempt.recipients[index] ?? {};
-  const isShared = !recipientReply && attempt.recipients.every((other) => other.answer === '');
-  const text = (isShared ? attempt.lastAnswer : recipientReply) || NOT_TRIED;
+  const usesMessageReply = !recipientReply && attempt.recipients.every((other) => other.answer === '');
+  const text = (usesMessageReply ? attempt.lastAnswer : recipientReply) || NOT_TRIED;
   const last = /^[45]\d\d[ -]/.test(text)
     ? parseReplyResult(text, false)
     : localResult('later', '4.4.1', text);
@@ -409,8 +415,8 @@ const getLastResults = (attempt: Attempt, indices: readonly number[]): DeliveryR
 /** Recognises a spam or virus filter's reply. Such messages usually have a forged sender. Pure. */
 function isFilterRejection({ remote, status, stage, text }: DeliveryResult): boolean {
   if (!remote) return false;
-  if (FAILED_CHECK.test(status)) return true;
-  if (!POLICY.test(status) && !text.startsWith('554')) return false;
+  if (FAILED_CHECK_STATUS.test(status)) return true;
+  if (!POLICY_STATUS.test(status) && !text.startsWith('554')) return false;
   const replyText = text.replace(ADDRESS_OR_HOST, ' ');
   return VERDICT.test(replyText) || (stage === 'data' && CONTENT_VERDICT.test(replyText));
 }

@@ -70,8 +70,8 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
 }
 
 /** Whether a message is deferred because this webmail server (by default, any) was unreachable. */
-export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
-  unreachable?.startsWith(`${KEY_PREFIX}${server}`) ?? false;
+export const waitsForWebmail = (unreachableKey: string | null, server = ''): boolean =>
+  unreachableKey?.startsWith(`${KEY_PREFIX}${server}`) ?? false;
 
 function toDestinationSpec({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
   // A destination keeps its first spec, so a server with another address or other credentials needs another key.

@@ -34,14 +34,14 @@ export function localResult(outcome: 'refused' | 'later', status: string, text: 
 }
 
 const OUTCOMES = { '2': 'accepted', '4': 'later', '5': 'refused' } as const;
-const ENHANCED = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
+const ENHANCED_STATUS_CODE = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
 
 /** `reply` has its continuation lines joined by LF. `isRcptReply`: it is the reply to RCPT TO. */
 export function parseReplyResult(reply: string, isRcptReply: boolean): DeliveryResult {
   const digit = reply.charAt(0);
   const text = toSingleLine(reply);
   if (!/^[245]\d\d/.test(reply)) return { outcome: 'later', status: '4.5.0', text, remote: true };
-  const enhanced = ENHANCED.exec(reply);
+  const enhanced = ENHANCED_STATUS_CODE.exec(reply);
   // Old servers reply 552 to RCPT TO for "too many recipients", which is temporary (RFC 5321 §4.5.3.1.10).
   if (isRcptReply && reply.startsWith('552') && (enhanced === null || enhanced[2] === '5.3')) {
     return { outcome: 'later', status: '4.5.3', text, remote: true };

@@ -17,22 +17,22 @@ import { NO_REQUIREMENT, type TlsRequirement } from './tls/tls-requirement.ts';
 const LOOKUP_TIMEOUT_MS = 5000;
 const CACHE_ENTRIES_MAX = 1000;
 
-export interface Dialled {
+export interface DialedConnection {
   readonly socket: Socket;
   /** The name for SNI and certificate verification. */
   readonly hostname: string;
   readonly address: string;
   readonly port: number;
   /** Our source address. */
-  readonly from?: string | undefined;
+  readonly sourceAddress?: string | undefined;
   /** The recipient domain's TLS requirement for this connection. */
   readonly requirement: TlsRequirement;
   /** The destination has other servers too. */
-  readonly hasOthers?: boolean;
+  readonly hasOtherServers?: boolean;
 }
 
 /** Identifies a server. One address can have several, on different ports. */
-export const formatServer = ({ address, port }: Pick<Dialled, 'address' | 'port'>): string =>
+export const formatServer = ({ address, port }: Pick<DialedConnection, 'address' | 'port'>): string =>
   `[${address}]:${port}`;
 
 export class DialError extends Error {
@@ -49,12 +49,12 @@ export interface DialOptions {
   /** The servers already tried in this attempt, in the format of `formatServer`. */
   readonly avoid: readonly string[];
   /** By default, the system chooses. */
-  readonly source?: Source | undefined;
+  readonly source?: SourceAddressOptions | undefined;
 }
 
-export type LookUp = (host: string) => Promise<string[]>;
+export type HostResolver = (host: string) => Promise<string[]>;
 
-const systemLookup: LookUp = async (host) =>
+const systemLookup: HostResolver = async (host) =>
   (await lookup(host, { all: true })).map(({ address }) => address);
 
 const lookupAddresses = createHostResolver();
@@ -63,7 +63,7 @@ export async function dialHost(
   host: string,
   port: number,
   options: DialOptions,
-): Promise<Dialled & { readonly server: string }> {
+): Promise<DialedConnection & { readonly server: string }> {
   const dialError = (status: string, error: unknown): DialError => {
     const { code, message } = error as NodeJS.ErrnoException;
     return new DialError(localResult('later', status, `${host}:${port}: ${code ?? message}`));
@@ -72,7 +72,7 @@ export async function dialHost(
   let addresses = [host];
   if (!isIP(host)) {
     try {
-      addresses = (await lookupAddresses(host)).filter((address) => isUsable(address, source));
+      addresses = (await lookupAddresses(host)).filter((address) => isAllowedIpVersion(address, source));
     } catch (error) {
       throw dialError('4.4.3', error);
     }
@@ -86,8 +86,8 @@ export async function dialHost(
     const localAddress = chooseBindAddress(address, source);
     try {
       const socket = await connectSocket(address, port, localAddress, options.connectTimeoutMs);
-      const hasOthers = addresses.length > 1;
-      return { socket, server, hostname: host, address, port, requirement: NO_REQUIREMENT, hasOthers };
+      const hasOtherServers = addresses.length > 1;
+      return { socket, server, hostname: host, address, port, requirement: NO_REQUIREMENT, hasOtherServers };
     } catch (error) {
       const isBind = (error as NodeJS.ErrnoException).syscall === 'bind';
       lastError = dialError(
@@ -122,20 +122,22 @@ function connectSocket(
   });
 }
 
-export type Source = Partial<Pick<Settings['send'], 'bindAddress' | 'bindAddress6' | 'ipVersions'>>;
+export type SourceAddressOptions = Partial<
+  Pick<Settings['send'], 'bindAddress' | 'bindAddress6' | 'ipVersions'>
+>;
 
 /** Whether the configured IP versions allow this address (like Postfix's inet_protocols). */
-export const isUsable = (address: string, { ipVersions = 'all' }: Source): boolean =>
+export const isAllowedIpVersion = (address: string, { ipVersions = 'all' }: SourceAddressOptions): boolean =>
   ipVersions === 'all' || isIPv6(address) === (ipVersions === 'ipv6');
 
 /** Like Postfix's smtp_bind_address; undefined lets the system choose. A loopback server expects a loopback client. */
-function chooseBindAddress(address: string, source: Source): string | undefined {
+function chooseBindAddress(address: string, source: SourceAddressOptions): string | undefined {
   const configured = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
   return configured !== undefined && isLoopback(address) && !isLoopback(configured) ? undefined : configured;
 }
 
 /** The addresses at which other hosts reach this machine. */
-export const ownAddresses = (): string[] =>
+export const listOwnAddresses = (): string[] =>
   Object.values(networkInterfaces())
     .flatMap((entries = []) => entries.map(({ address }) => address))
     .filter((address) => !isLoopback(address));
@@ -148,9 +150,9 @@ export const ownAddresses = (): string[] =>
  * `EAI_AGAIN`.
  */
 export function createHostResolver(
-  resolveHost: LookUp = systemLookup,
+  resolveHost: HostResolver = systemLookup,
   timeoutMs = LOOKUP_TIMEOUT_MS,
-): LookUp {
+): HostResolver {
   const pending = new Map<string, Promise<string[]>>();
   const lastResults = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
 

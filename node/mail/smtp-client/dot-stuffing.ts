@@ -11,32 +11,32 @@ const LF = 0x0a;
 const DOT = 0x2e;
 
 export interface ContentEncoder {
-  encode(piece: Uint8Array): Buffer;
+  encode(chunk: Uint8Array): Buffer;
   /** The terminator: a final CRLF if it is missing, and the dot. */
   end(): Buffer;
 }
 
 export function createDotStuffer(): ContentEncoder {
-  let last = LF; // The message begins at the start of a line.
+  let previousOctet = LF; // The message begins at the start of a line.
 
-  function encode(piece: Uint8Array): Buffer {
-    const octets = asBuffer(piece);
+  function encode(chunk: Uint8Array): Buffer {
+    const octets = asBuffer(chunk);
     const view = toDataView(octets);
     const parts: Buffer[] = [];
     let from = 0;
     for (let at = 0; at < octets.length; at++) {
-      if (last === LF) at = endOfPlainLines(view, at, octets.length);
+      if (previousOctet === LF) at = endOfPlainLines(view, at, octets.length);
       if (at === octets.length) break;
       const octet = octets[at] as number;
       let inserted = '';
-      if (last === CR && octet !== LF) inserted = octet === DOT ? '\n.' : '\n';
-      else if (octet === LF && last !== CR) inserted = '\r';
-      else if (octet === DOT && last === LF) inserted = '.';
+      if (previousOctet === CR && octet !== LF) inserted = octet === DOT ? '\n.' : '\n';
+      else if (octet === LF && previousOctet !== CR) inserted = '\r';
+      else if (octet === DOT && previousOctet === LF) inserted = '.';
       if (inserted !== '') {
         parts.push(octets.subarray(from, at), Buffer.from(inserted));
         from = at;
       }
-      last = octet;
+      previousOctet = octet;
     }
     return parts.length === 0 ? octets : Buffer.concat([...parts, octets.subarray(from)]);
   }
@@ -44,8 +44,8 @@ export function createDotStuffer(): ContentEncoder {
   return {
     encode,
     end() {
-      if (last === CR) return Buffer.from('\n.\r\n');
-      return Buffer.from(last === LF ? '.\r\n' : '\r\n.\r\n');
+      if (previousOctet === CR) return Buffer.from('\n.\r\n');
+      return Buffer.from(previousOctet === LF ? '.\r\n' : '\r\n.\r\n');
     },
   };
 }

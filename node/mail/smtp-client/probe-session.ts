@@ -5,8 +5,8 @@
 import { resolveMx } from 'node:dns/promises';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type Dialled, dialHost, type Source } from './dial-host.ts';
-import { commandLimits, openSession, TLS_MODE_BY_LEVEL } from './session.ts';
+import { type DialedConnection, dialHost, type SourceAddressOptions } from './dial-host.ts';
+import { createCommandTimeouts, openSession, TLS_MODE_BY_LEVEL } from './session.ts';
 import { createTlsOptionsProvider } from './tls/tls-requirement.ts';
 
 export interface ProbeSession {
@@ -22,18 +22,18 @@ export interface ProbeSession {
 export async function openProbeSession(
   spec: DestinationSpec,
   hostname: string,
-  send: Settings['send'],
+  sendSettings: Settings['send'],
   timeoutMs: number,
 ): Promise<ProbeSession> {
-  const dialled = await dialFirst(spec, hostname, send, timeoutMs);
+  const connection = await dialFirst(spec, hostname, sendSettings, timeoutMs);
   const { socket, replies, write } = await openSession({
-    socket: dialled.socket,
-    hostname: dialled.hostname,
-    port: dialled.port,
+    socket: connection.socket,
+    hostname: connection.hostname,
+    port: connection.port,
     ownName: hostname,
     tls: TLS_MODE_BY_LEVEL[spec.tls],
-    tlsOptions: createTlsOptionsProvider(send.tlsCaFile ?? null)(spec.tls),
-    limits: commandLimits(timeoutMs),
+    tlsOptions: createTlsOptionsProvider(sendSettings.tlsCaFile ?? null)(spec.tls),
+    timeouts: createCommandTimeouts(timeoutMs),
   });
   return {
     get isReusable() {
@@ -48,15 +48,15 @@ export async function openProbeSession(
   };
 }
 
-/** Tries the hosts of the route in the order in which `send` does. They share the timeout, because a client is waiting. */
+/** Tries the route's hosts in delivery order. They share the timeout, because a client is waiting. */
 async function dialFirst(
   spec: DestinationSpec,
   ownName: string,
-  source: Source,
+  source: SourceAddressOptions,
   timeoutMs: number,
-): Promise<Dialled> {
+): Promise<DialedConnection> {
   const hops = await Promise.all(
-    [spec, ...(spec.others ?? [])].map(async ({ target, port }) => {
+    [spec, ...(spec.fallbackHops ?? [])].map(async ({ target, port }) => {
       if (target.kind === 'host') return [{ host: target.host, port }];
       const hosts = target.isNamed ? await resolveMxHosts(target.domain, ownName) : [];
       return hosts.map((host) => ({ host, port }));

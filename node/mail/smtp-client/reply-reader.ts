@@ -16,7 +16,7 @@ export interface ReplyReader {
   /** A reply has arrived that nobody was waiting for. */
   readonly hasUnsolicitedReply: boolean;
   /** Called when such a reply arrives or the connection ends. */
-  wake: (() => void) | null;
+  onActivity: (() => void) | null;
   /** Stops reading and discards the buffer. Plaintext must not be used after STARTTLS (RFC 3207 §4.2). */
   detach(): void;
 }
@@ -30,7 +30,7 @@ interface Waiter {
 export function createReplyReader(socket: Socket): ReplyReader {
   let closeError: SessionError | null = null;
   let cause = '';
-  let rest = '';
+  let partialLine = '';
   let lines: string[] = [];
   let chars = 0;
   let speaksSmtp = false;
@@ -49,7 +49,7 @@ export function createReplyReader(socket: Socket): ReplyReader {
     if (waiter !== null) settle(({ resolve }) => resolve(reply));
     else {
       replies.push(reply);
-      reader.wake?.();
+      reader.onActivity?.();
     }
   }
 
@@ -61,15 +61,15 @@ export function createReplyReader(socket: Socket): ReplyReader {
       socket.destroy();
       return;
     }
-    rest += text;
+    partialLine += text;
     if (!text.includes('\n')) return;
-    const complete = rest.split(/\r?\n/);
-    rest = complete.pop() ?? '';
+    const complete = partialLine.split(/\r?\n/);
+    partialLine = complete.pop() ?? '';
     for (const line of complete) {
       if (line.trim() === '') continue;
       const code = /^\d{3}(?!\d)/.exec(line)?.[0];
       if (code === undefined) {
-        // As in Postfix, a line without a code is no reply: counting it would shift all later replies by one command.
+        // As in Postfix, a line without a code is ignored: counting it would shift all later replies by one command.
         if (speaksSmtp) continue;
         cause = `not an SMTP reply: ${decodeReplyText(line)}`;
         socket.destroy();
@@ -81,7 +81,7 @@ export function createReplyReader(socket: Socket): ReplyReader {
       // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
       const reply = lines.filter((candidate) => candidate.startsWith(code)).join('\n');
       lines = [];
-      chars = rest.length;
+      chars = partialLine.length;
       deliver(decodeReplyText(reply));
     }
   }
@@ -96,7 +96,7 @@ export function createReplyReader(socket: Socket): ReplyReader {
     closeError ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
     const error = closeError;
     settle(({ reject }) => reject(error));
-    reader.wake?.();
+    reader.onActivity?.();
   }
 
   socket.on('data', onData);
@@ -120,12 +120,12 @@ export function createReplyReader(socket: Socket): ReplyReader {
     get hasUnsolicitedReply() {
       return replies.length > 0;
     },
-    wake: null,
+    onActivity: null,
     detach() {
       socket.off('data', onData);
       socket.off('close', onClose);
       replies.length = 0;
-      reader.wake = null;
+      reader.onActivity = null;
     },
   };
   return reader;

@@ -52,14 +52,14 @@ export interface SessionOptions {
   readonly tlsOptions: ConnectionOptions;
   /** Checks the certificate after the handshake. Returns null to proceed. */
   readonly verifyPeer?: ((socket: TLSSocket) => SessionError | null) | undefined;
-  readonly limits: CommandLimits;
+  readonly timeouts: CommandTimeouts;
 }
 
 export interface SmtpSession {
   readonly socket: Socket;
   readonly replies: ReplyReader;
   /** The extension's parameters in the EHLO reply; null if it is not offered. */
-  offered(extension: string): string | null;
+  getExtension(extension: string): string | null;
   write(lines: readonly string[]): void;
   logIn(credentials: Credentials): Promise<void>;
 }
@@ -69,32 +69,32 @@ const IMPLICIT_TLS_PORT = 465; // Implicit TLS, whatever the route says (RFC 831
 type Extensions = ReadonlyMap<string, string>;
 
 export async function openSession(options: SessionOptions): Promise<SmtpSession> {
-  const { limits, tls } = options;
+  const { timeouts, tls } = options;
   try {
     if (options.port === IMPLICIT_TLS_PORT) {
-      const secured = createWire(await handshake(options));
-      expectSuccess(await secured.replies.next(limits.replyMs));
-      return createSession(secured, await hello(secured, options), limits);
+      const secured = createChannel(await handshake(options));
+      expectSuccess(await secured.replies.next(timeouts.replyMs));
+      return createSession(secured, await sendHello(secured, options), timeouts);
     }
-    const plain = createWire(options.socket);
-    expectSuccess(await plain.replies.next(limits.replyMs));
-    const extensions = await hello(plain, options);
-    if (tls === 'never') return createSession(plain, extensions, limits);
+    const plain = createChannel(options.socket);
+    expectSuccess(await plain.replies.next(timeouts.replyMs));
+    const extensions = await sendHello(plain, options);
+    if (tls === 'never') return createSession(plain, extensions, timeouts);
     if (!extensions.has('STARTTLS')) {
       if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
-      return createSession(plain, extensions, limits);
+      return createSession(plain, extensions, timeouts);
     }
-    const reply = await command(plain, 'STARTTLS', limits.replyMs);
+    const reply = await command(plain, 'STARTTLS', timeouts.replyMs);
     if (!reply.startsWith('2')) {
       if (!/^[45]/.test(reply)) throw unexpectedReply('STARTTLS', reply);
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
-      return createSession(plain, extensions, limits);
+      return createSession(plain, extensions, timeouts);
     }
     plain.replies.detach();
-    const secured = createWire(await handshake(options));
-    return createSession(secured, await hello(secured, options), limits);
+    const secured = createChannel(await handshake(options));
+    return createSession(secured, await sendHello(secured, options), timeouts);
   } catch (error) {
     options.socket.destroy();
     throw error;
@@ -102,9 +102,9 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
 }
 
 /** A session before its extensions are known. */
-type Wire = Pick<SmtpSession, 'socket' | 'replies' | 'write'>;
+type SmtpChannel = Pick<SmtpSession, 'socket' | 'replies' | 'write'>;
 
-function createWire(socket: Socket): Wire {
+function createChannel(socket: Socket): SmtpChannel {
   return {
     socket,
     replies: createReplyReader(socket),
@@ -114,18 +114,18 @@ function createWire(socket: Socket): Wire {
   };
 }
 
-function createSession(wire: Wire, extensions: Extensions, limits: CommandLimits): SmtpSession {
+function createSession(channel: SmtpChannel, extensions: Extensions, timeouts: CommandTimeouts): SmtpSession {
   return {
-    ...wire,
-    offered: (extension) => extensions.get(extension) ?? null,
+    ...channel,
+    getExtension: (extension) => extensions.get(extension) ?? null,
     logIn: (credentials) =>
-      logIn((line) => command(wire, line, limits.replyMs), extensions.get('AUTH') ?? '', credentials),
+      logIn((line) => command(channel, line, timeouts.replyMs), extensions.get('AUTH') ?? '', credentials),
   };
 }
 
-function command(wire: Wire, line: string, timeoutMs: number): Promise<string> {
-  wire.write([line]);
-  return wire.replies.next(timeoutMs);
+function command(channel: SmtpChannel, line: string, timeoutMs: number): Promise<string> {
+  channel.write([line]);
+  return channel.replies.next(timeoutMs);
 }
 
 function expectSuccess(reply: string): void {
@@ -133,9 +133,9 @@ function expectSuccess(reply: string): void {
 }
 
 /** Sends EHLO, falling back to HELO without extensions (RFC 5321 §3.2). */
-async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
-  const { ownName, limits, tls, isFromDns = false } = options;
-  const reply = await command(wire, `EHLO ${ownName}`, limits.replyMs);
+async function sendHello(channel: SmtpChannel, options: SessionOptions): Promise<Extensions> {
+  const { ownName, timeouts, tls, isFromDns = false } = options;
+  const reply = await command(channel, `EHLO ${ownName}`, timeouts.replyMs);
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
   if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
     throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
@@ -143,7 +143,7 @@ async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   // A second greeting, for example, would look like a server without STARTTLS.
   if (!/^[45]/.test(reply)) throw unexpectedReply('EHLO', reply);
   if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
-  expectSuccess(await command(wire, `HELO ${ownName}`, limits.replyMs));
+  expectSuccess(await command(channel, `HELO ${ownName}`, timeouts.replyMs));
   return new Map();
 }
 
@@ -163,20 +163,26 @@ const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENE
 const INTERRUPTION = /^(?:|ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*)$/;
 const HYBRID_KEY_SHARE_BYTES = 1216;
 
-function handshake({ socket, hostname, tlsOptions, verifyPeer, limits }: SessionOptions): Promise<TLSSocket> {
+function handshake({
+  socket,
+  hostname,
+  tlsOptions,
+  verifyPeer,
+  timeouts,
+}: SessionOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const bytesBefore = socket.bytesWritten;
-    const fail = (fault: SessionError): void => {
+    const fail = (failure: SessionError): void => {
       clearTimeout(timer);
       const isLargeHello = socket.bytesWritten - bytesBefore > HYBRID_KEY_SHARE_BYTES;
       secured?.destroy();
-      if (isLargeHello && INTERRUPTION.test(fault.code))
-        reject(new SessionError(fault.kind, fault.message, null, LARGE_HELLO_FAILED));
-      else reject(fault);
+      if (isLargeHello && INTERRUPTION.test(failure.code))
+        reject(new SessionError(failure.kind, failure.message, null, LARGE_HELLO_FAILED));
+      else reject(failure);
     };
     const timer = setTimeout(
       () => fail(new SessionError('timeout', 'the TLS handshake did not finish in time')),
-      limits.replyMs,
+      timeouts.replyMs,
     );
     let secured: TLSSocket | undefined;
     try {
@@ -227,7 +233,7 @@ export function describeTls({ socket }: SmtpSession): string | null {
  *
  * With the default `idleTimeoutMs` of five minutes they are the minimums of RFC 5321 §4.5.3.2, and they scale with it.
  */
-export interface CommandLimits {
+export interface CommandTimeouts {
   /** For the greeting, the TLS handshake and the replies to EHLO, STARTTLS, AUTH, MAIL and RCPT. */
   readonly replyMs: number;
   /** For the reply to DATA. */
@@ -238,7 +244,7 @@ export interface CommandLimits {
   readonly endMs: number;
 }
 
-export function commandLimits(idleTimeoutMs: number): CommandLimits {
+export function createCommandTimeouts(idleTimeoutMs: number): CommandTimeouts {
   return {
     replyMs: idleTimeoutMs, // 5 minutes
     dataMs: (idleTimeoutMs * 2) / 5, // 2 minutes

@@ -13,7 +13,7 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import { type DeliveryResult, localResult, parseReplyResult } from './delivery-result.ts';
 import { type ContentEncoder, createDotStuffer } from './dot-stuffing.ts';
-import type { CommandLimits, SmtpSession } from './session.ts';
+import type { CommandTimeouts, SmtpSession } from './session.ts';
 import { SessionError, unexpectedReply } from './session-error.ts';
 import type { Transmission } from './transmission.ts';
 
@@ -25,7 +25,7 @@ const QUIT_WAIT_MS = 5000;
 const COMPLETION_REPLY = /^(?!21[14]|22[01]|235)[245]/;
 const DATA_REPLY = /^(?:354|[45])/;
 
-export interface Delivered {
+export interface TransactionResult {
   /** One per recipient of the transmission, in order. */
   readonly results: readonly DeliveryResult[];
   /**
@@ -43,9 +43,9 @@ export async function transact(
   transmission: Transmission,
   content: Buffer | Readable,
   sizeBytes: number,
-  limits: CommandLimits,
+  timeouts: CommandTimeouts,
   isReused = false,
-): Promise<Delivered> {
+): Promise<TransactionResult> {
   const { socket } = session;
   /** Each recipient's own result; null while it is accepted. */
   const perRecipient: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
@@ -54,14 +54,14 @@ export async function transact(
   let isDataAccepted = false;
   try {
     if (isReused && transmission.isBinary) throw new SessionError('closed', 'BDAT needs a new connection');
-    const rejection = await sendEnvelope(session, transmission, sizeBytes, limits, perRecipient);
+    const rejection = await sendEnvelope(session, transmission, sizeBytes, timeouts, perRecipient);
     if (isReused && rejection?.outcome === 'refused' && rejection.stage !== 'rcpt')
       throw new SessionError('protocol', `rejected on a reused connection: ${rejection.text}`);
     isDataAccepted = rejection === null;
     const encoder = transmission.isBinary ? createBdatEncoder(sizeBytes) : createDotStuffer();
-    const result = rejection ?? toDataResult(await sendContent(session, content, encoder, limits));
+    const result = rejection ?? toDataResult(await sendContent(session, content, encoder, timeouts));
     if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, forAllRecipients(result));
-    else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
+    else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, timeouts);
     return { results: forAllRecipients(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
@@ -100,11 +100,11 @@ async function sendEnvelope(
   session: SmtpSession,
   transmission: Transmission,
   sizeBytes: number,
-  limits: CommandLimits,
+  timeouts: CommandTimeouts,
   perRecipient: (DeliveryResult | null)[],
 ): Promise<DeliveryResult | null> {
   const [mail, ...recipients] = buildEnvelopeCommands(session, transmission, sizeBytes);
-  const isPipelined = session.offered('PIPELINING') !== null;
+  const isPipelined = session.getExtension('PIPELINING') !== null;
   const data = transmission.isBinary ? [] : ['DATA'];
   if (isPipelined) session.write([mail, ...recipients, ...data]);
   const send = async (line: string, timeoutMs: number): Promise<string> => {
@@ -114,24 +114,24 @@ async function sendEnvelope(
     if (!expected.test(reply)) throw unexpectedReply(line.slice(0, 4), reply);
     return reply;
   };
-  const mailReply = await send(mail, limits.replyMs);
+  const mailReply = await send(mail, timeouts.replyMs);
   if (!mailReply.startsWith('2')) {
-    if (isPipelined) await skipReplies(session, recipients.length, transmission.isBinary, limits);
+    if (isPipelined) await skipReplies(session, recipients.length, transmission.isBinary, timeouts);
     return parseReplyResult(mailReply, false);
   }
   for (const [index, line] of recipients.entries()) {
-    const reply = await send(line, limits.replyMs);
+    const reply = await send(line, timeouts.replyMs);
     if (!reply.startsWith('2')) perRecipient[index] = { ...parseReplyResult(reply, true), stage: 'rcpt' };
   }
   const hasAcceptedRecipient = perRecipient.includes(null);
   if (transmission.isBinary) return hasAcceptedRecipient ? null : (perRecipient[0] ?? null);
   if (!hasAcceptedRecipient && !isPipelined) return perRecipient[0] ?? null;
-  const dataReply = await send('DATA', limits.dataMs);
+  const dataReply = await send('DATA', timeouts.dataMs);
   const isDataAccepted = dataReply.startsWith('354');
   if (hasAcceptedRecipient) return isDataAccepted ? null : toDataResult(dataReply);
   if (isDataAccepted) {
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
-    await nextReply(session, limits.endMs);
+    await nextReply(session, timeouts.endMs);
   }
   return perRecipient[0] ?? null;
 }
@@ -147,14 +147,14 @@ async function nextReply(session: SmtpSession, timeoutMs: number): Promise<strin
 /** Discards the replies to RCPT and DATA after a rejected MAIL. Never rejects. */
 async function skipReplies(
   session: SmtpSession,
-  recipients: number,
+  recipientCount: number,
   isBinary: boolean,
-  limits: CommandLimits,
+  timeouts: CommandTimeouts,
 ): Promise<void> {
   try {
-    for (let n = 0; n < recipients; n++) await nextReply(session, limits.replyMs);
+    for (let n = 0; n < recipientCount; n++) await nextReply(session, timeouts.replyMs);
     if (isBinary) return;
-    const dataReply = await nextReply(session, limits.dataMs);
+    const dataReply = await nextReply(session, timeouts.dataMs);
     if (dataReply.startsWith('3')) session.socket.destroy(); // It expects the content of a message that it has rejected.
   } catch {
     session.socket.destroy();
@@ -168,8 +168,8 @@ function buildEnvelopeCommands(
 ): [string, ...string[]] {
   const isInternational = [sender, ...addresses].some((address) => /[^\x00-\x7f]/.test(address));
   const isDeclared = / SMTPUTF8\b/.test(parameters.mail);
-  const utf8 = isInternational && !isDeclared && session.offered('SMTPUTF8') !== null ? ' SMTPUTF8' : ''; // RFC 6531 §3.4
-  const size = session.offered('SIZE') === null ? '' : ` SIZE=${sizeBytes}`; // RFC 1870 §6
+  const utf8 = isInternational && !isDeclared && session.getExtension('SMTPUTF8') !== null ? ' SMTPUTF8' : ''; // RFC 6531 §3.4
+  const size = session.getExtension('SIZE') === null ? '' : ` SIZE=${sizeBytes}`; // RFC 1870 §6
   return [
     `MAIL FROM:<${sender}>${utf8}${size}${parameters.mail}`,
     ...addresses.map((address, index) => `RCPT TO:<${address}>${parameters.recipients[index] ?? ''}`),
@@ -186,8 +186,8 @@ function createBdatEncoder(sizeBytes: number): ContentEncoder {
   const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
   let remaining = sizeBytes;
   return {
-    encode(piece) {
-      const octets = asBuffer(piece);
+    encode(chunk) {
+      const octets = asBuffer(chunk);
       const isFirst = remaining === sizeBytes && octets.length > 0;
       remaining -= octets.length;
       if (remaining < 0) throw new UnreadableContentError(WRONG_SIZE); // The rest would be read as commands.
@@ -205,26 +205,26 @@ async function sendContent(
   session: SmtpSession,
   content: Buffer | Readable,
   encoder: ContentEncoder,
-  limits: CommandLimits,
+  timeouts: CommandTimeouts,
 ): Promise<string> {
   const { socket, replies } = session;
   let pendingBlock: Buffer | null = null; // Lets a small message go out in one write with its final dot.
   let blocks = 0;
-  for await (const piece of iterateContent(content)) {
-    const octets = encoder.encode(piece);
+  for await (const chunk of iterateContent(content)) {
+    const octets = encoder.encode(chunk);
     for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
       if (pendingBlock !== null) {
         blocks += 1;
         if (blocks % BLOCKS_PER_TURN === 0) await yieldToEventLoop();
-        if (!(await writeBlock(session, pendingBlock, limits.blockMs)))
-          return readEarlyReply(session, limits);
+        if (!(await writeBlock(session, pendingBlock, timeouts.blockMs)))
+          return readEarlyReply(session, timeouts);
       }
       pendingBlock = octets.subarray(at, at + BLOCK_BYTES);
     }
   }
-  if (replies.hasUnsolicitedReply) return readEarlyReply(session, limits);
+  if (replies.hasUnsolicitedReply) return readEarlyReply(session, timeouts);
   socket.write(Buffer.concat([pendingBlock ?? Buffer.alloc(0), encoder.end()]));
-  const reply = await replies.next(limits.endMs);
+  const reply = await replies.next(timeouts.endMs);
   if (!COMPLETION_REPLY.test(reply)) throw unexpectedReply('the end of the message', reply);
   // A long message may have been rejected before its end. A second reply could follow and be mistaken for the next
   // command's.
@@ -237,11 +237,11 @@ async function* iterateContent(content: Buffer | Readable): AsyncGenerator<Uint8
     yield content;
     return;
   }
-  const pieces = content[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>;
+  const chunks = content[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>;
   for (;;) {
     let next: IteratorResult<Uint8Array>;
     try {
-      next = await pieces.next();
+      next = await chunks.next();
     } catch (error) {
       throw new UnreadableContentError((error as Error).message);
     }
@@ -255,21 +255,21 @@ function writeBlock({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: 
   if (replies.hasUnsolicitedReply || !socket.writable) return Promise.resolve(false);
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      replies.wake = null;
+      replies.onActivity = null;
       reject(new SessionError('timeout', 'the next hop stopped reading the message'));
     }, timeoutMs);
     const finish = (isWritten: boolean): void => {
       clearTimeout(timer);
-      replies.wake = null;
+      replies.onActivity = null;
       resolve(isWritten);
     };
-    replies.wake = () => finish(false);
+    replies.onActivity = () => finish(false);
     socket.write(block, (error) => finish(!error));
   });
 }
 
-async function readEarlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
-  const reply = await replies.next(limits.replyMs);
+async function readEarlyReply({ socket, replies }: SmtpSession, timeouts: CommandTimeouts): Promise<string> {
+  const reply = await replies.next(timeouts.replyMs);
   socket.destroy();
   if (reply.startsWith('2'))
     throw new SessionError('protocol', 'the next hop replied before the end of the message');
@@ -277,9 +277,9 @@ async function readEarlyReply({ socket, replies }: SmtpSession, limits: CommandL
 }
 
 /** A rejection can leave a transaction half open. A session that cannot be reset is not reused. */
-async function reset(session: SmtpSession, limits: CommandLimits): Promise<void> {
+async function reset(session: SmtpSession, timeouts: CommandTimeouts): Promise<void> {
   session.write(['RSET']);
-  const reply = await nextReply(session, limits.replyMs).catch(() => '');
+  const reply = await nextReply(session, timeouts.replyMs).catch(() => '');
   // This answers DATA, so the rejection belonged to an earlier command.
   if (reply.startsWith('354')) throw unexpectedReply('RSET', reply);
   if (!reply.startsWith('2') || session.replies.hasUnsolicitedReply) session.socket.destroy();

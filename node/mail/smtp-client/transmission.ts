@@ -1,7 +1,7 @@
 /**
  * Decides whether a next hop can accept a message, and with which ESMTP parameters and encoding. Pure.
  *
- * Messages are sent byte for byte whenever possible, because signatures, DKIM and `no processing` depend on it. For a
+ * Messages are sent byte for byte whenever possible, because signatures, DKIM and pass-through rules depend on it. For a
  * next hop without SMTPUTF8, 8BITMIME or BINARYMIME, raw UTF-8 in the header and 8-bit or binary parts are encoded.
  * Signed content is never changed; if the next hop cannot accept it, the message bounces (5.6.3).
  */
@@ -11,7 +11,7 @@ import type { Envelope, EnvelopeRecipient } from '#domain/formats/smtp/envelope.
 import { type DeliveryResult, localResult } from './delivery-result.ts';
 import type { EsmtpParameters } from './session.ts';
 
-export interface NextHopOffer {
+export interface NextHopCapabilities {
   readonly dsn: boolean;
   readonly eightBitMime: boolean;
   /** Both BINARYMIME and CHUNKING, since one is useless without the other (RFC 3030 §3). */
@@ -26,13 +26,13 @@ export interface NextHopOffer {
 export interface ContentFacts {
   readonly sizeBytes: number;
   /** Whether any byte is above 127. */
-  readonly eightBit: () => boolean;
+  readonly hasEightBit: () => boolean;
   /** Whether any byte in the header is above 127 (RFC 6532). */
-  readonly eightBitHeader: () => boolean;
+  readonly hasEightBitHeader: () => boolean;
   /** Whether an address in the header has a non-ASCII local part. */
   readonly needsUtf8Header: () => boolean;
   /** The message with its parts encoded; null if it cannot be parsed. */
-  readonly sevenBitForm: () => SevenBitForm | null;
+  readonly toSevenBit: () => SevenBitForm | null;
 }
 
 export interface Transmission {
@@ -50,9 +50,9 @@ export interface Transmission {
 
 type ContentEncoding = Pick<Transmission, 'sevenBit' | 'isBinary'> & { readonly isEightBit: boolean };
 
-/** Whether `planTransmission` may ask for `eightBit`, which reads the whole message. */
-export const needsContentScan = ({ body }: Envelope, offer: NextHopOffer): boolean =>
-  body !== 'BINARYMIME' && !(body === '8BITMIME' && offer.eightBitMime);
+/** Whether `planTransmission` may call `hasEightBit`, which reads the whole message. */
+export const needsContentScan = ({ body }: Envelope, capabilities: NextHopCapabilities): boolean =>
+  body !== 'BINARYMIME' && !(body === '8BITMIME' && capabilities.eightBitMime);
 
 const NOT_ASCII = /[^\x00-\x7f]/;
 const TOO_LARGE = ['refused', '5.3.4', 'the message exceeds the size limit of the next hop'] as const; // RFC 1870 §6.1
@@ -64,22 +64,25 @@ export function planTransmission(
   envelope: Envelope,
   recipients: readonly EnvelopeRecipient[],
   content: ContentFacts,
-  offer: NextHopOffer,
+  capabilities: NextHopCapabilities,
 ): Transmission | DeliveryResult {
-  const rejection = checkNextHopSupport(envelope, content, offer);
+  const rejection = checkNextHopSupport(envelope, content, capabilities);
   if (rejection) return rejection;
-  const encoding = chooseEncoding(envelope, content, offer);
+  const encoding = chooseEncoding(envelope, content, capabilities);
   if ('outcome' in encoding) return encoding;
-  const sender = toWireAddress(envelope.sender ?? '', offer);
-  const addresses = recipients.map((recipient) => toWireAddress(recipient.address, offer));
+  const sender = toWireAddress(envelope.sender ?? '', capabilities);
+  const addresses = recipients.map((recipient) => toWireAddress(recipient.address, capabilities));
   if (sender === null || addresses.includes(null)) return localResult(...NO_UTF8);
   if (UNSENDABLE.test(sender)) return localResult('refused', '5.1.7', 'sender address cannot be sent');
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
   // RFC 6531 §3.4. For an internationalised address, the session adds the parameter itself.
-  const utf8Header = envelope.smtpUtf8 && offer.smtpUtf8 && !international && content.eightBitHeader();
-  const mail = formatMailParameters(envelope, encoding, offer) + (utf8Header ? ' SMTPUTF8' : '');
-  const perRecipient = recipients.map((recipient) => (offer.dsn ? formatRecipientParameters(recipient) : ''));
-  const asciiHeader = envelope.smtpUtf8 && !offer.smtpUtf8 && content.eightBitHeader();
+  const utf8Header =
+    envelope.smtpUtf8 && capabilities.smtpUtf8 && !international && content.hasEightBitHeader();
+  const mail = formatMailParameters(envelope, encoding, capabilities) + (utf8Header ? ' SMTPUTF8' : '');
+  const perRecipient = recipients.map((recipient) =>
+    capabilities.dsn ? formatRecipientParameters(recipient) : '',
+  );
+  const asciiHeader = envelope.smtpUtf8 && !capabilities.smtpUtf8 && content.hasEightBitHeader();
   return {
     sender,
     addresses: addresses as string[],
@@ -91,23 +94,27 @@ export function planTransmission(
 }
 
 /** The result for an address that cannot be sent to this next hop. Other recipients are unaffected (RFC 6531 §3.2). */
-export function checkSendableAddress(address: string, offer: NextHopOffer): DeliveryResult | null {
+export function checkSendableAddress(
+  address: string,
+  capabilities: NextHopCapabilities,
+): DeliveryResult | null {
   if (address === '' || UNSENDABLE.test(address))
     return localResult('refused', '5.1.3', 'recipient address cannot be sent');
-  return toWireAddress(address, offer) === null ? localResult(...NO_UTF8) : null;
+  return toWireAddress(address, capabilities) === null ? localResult(...NO_UTF8) : null;
 }
 
 function checkNextHopSupport(
   envelope: Envelope,
   content: ContentFacts,
-  offer: NextHopOffer,
+  capabilities: NextHopCapabilities,
 ): DeliveryResult | null {
-  if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
-  if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
+  if (capabilities.sizeBytesMax > 0 && content.sizeBytes > capabilities.sizeBytesMax)
+    return localResult(...TOO_LARGE);
+  if (envelope.smtpUtf8 && !capabilities.smtpUtf8 && content.needsUtf8Header()) {
     return localResult('refused', '5.6.7', 'the next hop does not accept internationalised header fields');
   }
   // The next hop must offer REQUIRETLS (RFC 8689 §4.2.1). The route has already ensured a verified TLS session.
-  if (envelope.requireTls && !offer.requireTls) {
+  if (envelope.requireTls && !capabilities.requireTls) {
     return localResult('refused', '5.7.30', 'the next hop does not support REQUIRETLS');
   }
   return null;
@@ -116,18 +123,18 @@ function checkNextHopSupport(
 function chooseEncoding(
   envelope: Envelope,
   content: ContentFacts,
-  offer: NextHopOffer,
+  capabilities: NextHopCapabilities,
 ): ContentEncoding | DeliveryResult {
   const isBinary = envelope.body === 'BINARYMIME';
-  if (isBinary && offer.binaryMime) return { isBinary, isEightBit: false, sevenBit: false };
+  if (isBinary && capabilities.binaryMime) return { isBinary, isEightBit: false, sevenBit: false };
   if (!isBinary) {
-    const isEightBit = offer.eightBitMime && (envelope.body === '8BITMIME' || content.eightBit());
-    if (isEightBit || !content.eightBit()) return { isBinary, isEightBit, sevenBit: false };
+    const isEightBit = capabilities.eightBitMime && (envelope.body === '8BITMIME' || content.hasEightBit());
+    if (isEightBit || !content.hasEightBit()) return { isBinary, isEightBit, sevenBit: false };
   }
-  const findings = content.sevenBitForm()?.findings;
+  const findings = content.toSevenBit()?.findings;
   const isConvertible =
     findings &&
-    (findings.highOctets === 0 || offer.eightBitMime) &&
+    (findings.highOctets === 0 || capabilities.eightBitMime) &&
     // DATA would change it (dot-stuffing.ts).
     !(isBinary && (findings.hasNul || findings.hasBareLineEnd || findings.hasLongLine));
   if (!isConvertible) {
@@ -135,26 +142,31 @@ function chooseEncoding(
     const text = `the next hop does not accept ${contentKind} content, and signed or encrypted parts cannot be converted`;
     return localResult('refused', '5.6.3', text);
   }
-  if (offer.sizeBytesMax > 0 && findings.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
+  if (capabilities.sizeBytesMax > 0 && findings.sizeBytes > capabilities.sizeBytesMax)
+    return localResult(...TOO_LARGE);
   return { isBinary: false, isEightBit: findings.highOctets > 0, sevenBit: true };
 }
 
 /** Returns null if the address cannot be sent to this next hop. Only the domain has an ASCII form (RFC 5890). */
-function toWireAddress(address: string, offer: NextHopOffer): string | null {
-  if (!NOT_ASCII.test(address) || offer.smtpUtf8) return address;
+function toWireAddress(address: string, capabilities: NextHopCapabilities): string | null {
+  if (!NOT_ASCII.test(address) || capabilities.smtpUtf8) return address;
   const at = address.lastIndexOf('@');
   const local = address.slice(0, at);
   const domain = domainToASCII(address.slice(at + 1));
   return NOT_ASCII.test(local) || domain === '' ? null : `${local}@${domain}`;
 }
 
-function formatMailParameters(envelope: Envelope, encoding: ContentEncoding, offer: NextHopOffer): string {
+function formatMailParameters(
+  envelope: Envelope,
+  encoding: ContentEncoding,
+  capabilities: NextHopCapabilities,
+): string {
   let parameters = '';
   // RFC 6152 §2. A sender may have used 8-bit content without declaring it.
   if (encoding.isEightBit) parameters += ' BODY=8BITMIME';
   if (encoding.isBinary) parameters += ' BODY=BINARYMIME';
   if (envelope.requireTls) parameters += ' REQUIRETLS';
-  if (offer.dsn) {
+  if (capabilities.dsn) {
     // RFC 3461 §4.3, §4.4
     if (envelope.dsn.ret) parameters += ` RET=${envelope.dsn.ret}`;
     if (envelope.dsn.envid) parameters += ` ENVID=${encodeXtext(envelope.dsn.envid)}`;

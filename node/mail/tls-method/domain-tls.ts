@@ -1,4 +1,4 @@
-/** Looks up a domain's mail servers and their TLS requirements as `send` would, but through `fetch`. */
+/** Looks up a domain's mail servers and their TLS requirements as for delivery, but via the `fetch` process. */
 
 import { join } from 'node:path';
 import { resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';

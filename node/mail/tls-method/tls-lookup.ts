@@ -11,7 +11,7 @@ import { type DomainTls, type DomainTlsPorts, lookUpDomainTls } from './domain-t
 const DOMAINS_MAX = 10_000;
 const CACHE_MS = 300_000; // `send` checks again when it connects, so a stale result exposes nothing.
 const FAILURE_CACHE_MS = 10_000;
-const WAIT_MS = 10_000; // A slower lookup continues, and its result serves the next attempt.
+const LOOKUP_TIMEOUT_MS = 10_000; // A slower lookup continues, and its result serves the next attempt.
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
 export interface TlsLookupResult extends TlsFacts {
@@ -21,7 +21,7 @@ export interface TlsLookupResult extends TlsFacts {
 
 interface LookupOptions {
   /** A cloud mail server takes the message, unless a rule chooses a route. */
-  readonly isThroughCloud?: boolean;
+  readonly isCloudRouted?: boolean;
   /** The domain's policies, if the caller has just looked them up. */
   readonly domainTls?: DomainTls;
 }
@@ -50,16 +50,18 @@ export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
     const result = cached ?? lookUpDomainTls(domain, port, ports).then(toLookupResult);
     if (!cached) {
       cache.set(key, result, { ttl: CACHE_MS });
-      void result.then(({ error }) => error && cache.set(key, result, { ttl: FAILURE_CACHE_MS }));
+      void result.then(({ error }) => {
+        if (error) cache.set(key, result, { ttl: FAILURE_CACHE_MS });
+      });
     }
-    return withTimeout(result, WAIT_MS, () => failedLookup(`no answer for ${domain}`));
+    return withTimeout(result, LOOKUP_TIMEOUT_MS, () => failedLookup(`no answer for ${domain}`));
   }
 
-  return async (address, { isThroughCloud, domainTls } = {}) => {
+  return async (address, { isCloudRouted, domainTls } = {}) => {
     const domain = domainOf(address);
     if (exclusions.some((matches) => matches(address, domain)))
       return { level: null, cause: reason('cause.tls.excluded') };
-    if (isThroughCloud) return { level: null, cause: reason('cause.tls.cloud'), routes };
+    if (isCloudRouted) return { level: null, cause: reason('cause.tls.cloud'), routes };
     const spec = router(address, false);
     if (spec.isApproved) return { level: 'listed', cause: '', routes };
     if (!isDirect(spec, domain)) {
@@ -71,13 +73,13 @@ export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
   };
 }
 
-/** One authenticated host is enough, because a bound message is sent to no other. */
+/** One authenticated host is enough, because a message that requires verified TLS is sent to no other. */
 function toLookupResult({ hosts, mx, policyError }: DomainTls): TlsLookupResult {
-  const proofs = hosts.map(({ requirement }) =>
+  const authentications = hosts.map(({ requirement }) =>
     requirement === null || requirement instanceof Error ? null : getPeerAuthentication(requirement, 'none'),
   );
-  if (proofs.includes('mta-sts')) return { level: 'mta-sts', cause: '' };
-  if (proofs.includes('dane')) return { level: 'dane', cause: '' };
+  if (authentications.includes('mta-sts')) return { level: 'mta-sts', cause: '' };
+  if (authentications.includes('dane')) return { level: 'dane', cause: '' };
   const error = [mx, ...hosts.map(({ requirement }) => requirement)].find(
     (candidate) => candidate instanceof Error,
   );

@@ -10,7 +10,7 @@ import type { PublishedKey, PublishedUser } from './lookup/port.ts';
 import type { KeySource, LookupResult } from './lookup/rate-limit.ts';
 import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
-const ID = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
+const KEY_ID_PATTERN = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
 const SEARCH_CHARS_MAX = 1000; // An address with a display name.
 
 interface HkpRoute {
@@ -19,11 +19,11 @@ interface HkpRoute {
 
 export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): void {
   async function findKey(client: string, search: string): Promise<LookupResult<PublishedKey>> {
-    const [, id] = ID.exec(search) ?? [];
-    if (id !== undefined) return lookUp(client, () => keys.ofKey({ id: id.toLowerCase() }));
+    const [, id] = KEY_ID_PATTERN.exec(search) ?? [];
+    if (id !== undefined) return lookUp(client, () => keys.findByKeyId({ id: id.toLowerCase() }));
     const address = parseUserIdAddress(search);
     const findUser = async (): Promise<PublishedUser | null> =>
-      address === null ? null : keys.ofAddress({ address });
+      address === null ? null : keys.findByAddress({ address });
     return lookUp(client, findUser, ({ openPgp }) => openPgp);
   }
 

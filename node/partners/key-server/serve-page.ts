@@ -3,7 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isLanguage } from '#domain/kernel/language.ts';
-import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
@@ -16,7 +16,7 @@ import { searchPage } from './search-page.ts';
 
 const ADDRESS_CHARS_MAX = 320;
 
-interface Search {
+interface SearchRoute {
   readonly Querystring: { readonly address?: unknown; readonly language?: unknown };
 }
 
@@ -39,7 +39,7 @@ const DOWNLOADS: Readonly<Record<string, Download>> = {
     extract: ({ certificates }) => {
       const certificateList = certificates.flatMap(({ der, chain }) => [der, ...chain]);
       const unique = new Map(certificateList.map((der) => [Buffer.from(der).toString('base64'), der]));
-      return unique.size === 0 ? null : certificatesOnly([...unique.values()]);
+      return unique.size === 0 ? null : encodeCertificatesOnly([...unique.values()]);
     },
   },
   'key.asc': {
@@ -52,11 +52,11 @@ const DOWNLOADS: Readonly<Record<string, Download>> = {
 export function servePage(
   app: FastifyInstance,
   { keys, lookUp }: KeySource,
-  authorities: () => Promise<readonly PublishedCa[]>,
+  loadCas: () => Promise<readonly PublishedCa[]>,
 ): void {
   serveAssets(app);
 
-  async function buildPageContext(request: FastifyRequest<Search>): Promise<PageContext> {
+  async function buildPageContext(request: FastifyRequest<SearchRoute>): Promise<PageContext> {
     const { language: requestedLanguage } = request.query;
     const language = isLanguage(requestedLanguage) ? requestedLanguage : browserLanguage(request);
     const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
@@ -66,22 +66,24 @@ export function servePage(
     return { language, branding, root: './', returnPath: null };
   }
 
-  app.get('/', async (request: FastifyRequest<Search>, reply: FastifyReply) => {
-    const query = searchedAddress(request);
+  app.get('/', async (request: FastifyRequest<SearchRoute>, reply: FastifyReply) => {
+    const query = readAddressParam(request);
     const parsed = parseMailbox(query);
     const address = parsed.ok ? parsed.address.text : null;
-    const [pageContext, cas] = await Promise.all([buildPageContext(request), authorities().catch(() => [])]);
-    const found = address === null ? null : await lookUp(request.ip, () => keys.ofAddress({ address }));
-    const status = found?.kind === 'too-many' ? 429 : found?.kind === 'unavailable' ? 503 : 200;
+    const [pageContext, cas] = await Promise.all([buildPageContext(request), loadCas().catch(() => [])]);
+    const found = address === null ? null : await lookUp(request.ip, () => keys.findByAddress({ address }));
+    let status = 200;
+    if (found?.kind === 'too-many') status = 429;
+    else if (found?.kind === 'unavailable') status = 503;
     const text = searchPage(pageContext, { query, found, authorities: cas });
     return sendPage(reply, status, text);
   });
 
   for (const [name, { type, extension, extract }] of Object.entries(DOWNLOADS))
-    app.get(`/${name}`, async (request: FastifyRequest<Search>, reply: FastifyReply) => {
-      const address = searchedAddress(request);
+    app.get(`/${name}`, async (request: FastifyRequest<SearchRoute>, reply: FastifyReply) => {
+      const address = readAddressParam(request);
       if (!parseMailbox(address).ok) return sendNotFound(reply);
-      const found = await lookUp(request.ip, () => keys.ofAddress({ address }), extract);
+      const found = await lookUp(request.ip, () => keys.findByAddress({ address }), extract);
       if (found.kind !== 'found') return sendLookupFailure(reply, found);
       const file = `${address.replace(/[^A-Za-z0-9@._-]/g, '_')}.${extension}`;
       return reply
@@ -91,6 +93,6 @@ export function servePage(
     });
 }
 
-function searchedAddress({ query: { address } }: FastifyRequest<Search>): string {
+function readAddressParam({ query: { address } }: FastifyRequest<SearchRoute>): string {
   return typeof address === 'string' ? address.trim().slice(0, ADDRESS_CHARS_MAX) : '';
 }

@@ -25,7 +25,7 @@ export function createCaCache(
   let refreshing: Promise<void> = Promise.resolve();
 
   async function refresh(): Promise<void> {
-    const result = await keys.authorities({ known: revision });
+    const result = await keys.authorities({ knownRevision: revision });
     if (result === null) return;
     ({ revision, authorities: cached } = result);
   }
@@ -46,25 +46,29 @@ export function createCaCache(
 const AGE_MAX_S = 3600; // A revocation reaches all clients within an hour.
 
 /** Finds a file by its URL path. */
-export type Publications = (path: string) => Promise<Publication | null> | Publication | null;
+export type PublicationFinder = (path: string) => Promise<Publication | null> | Publication | null;
 
 export function findPublication(authorities: readonly PublishedCa[], path: string): Publication | null {
-  const publications = authorities.flatMap(({ certificate, list }) =>
-    list === null ? [certificate] : [list, certificate],
+  const publications = authorities.flatMap(({ certificate, crl }) =>
+    crl === null ? [certificate] : [crl, certificate],
   );
   return publications.find(({ paths }) => paths.includes(path)) ?? null;
 }
 
 /** Serves GET and HEAD requests for `route`, including conditional ones (RFC 9110 §13). */
-export function servePublications(app: FastifyInstance, route: '/crl/*' | '/*', find: Publications): void {
+export function servePublications(
+  app: FastifyInstance,
+  route: '/crl/*' | '/*',
+  find: PublicationFinder,
+): void {
   app.get(route, async (request: FastifyRequest, reply) => {
     const found = await find(requestPath(request));
     if (!found) return sendNotFound(reply);
-    const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
-    const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.untilMs - Date.now()) / 1000)));
-    reply.headers({ etag: tag, 'cache-control': `public, max-age=${ageS}` });
+    const etag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
+    const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.expiresAtMs - Date.now()) / 1000)));
+    reply.headers({ etag, 'cache-control': `public, max-age=${ageS}` });
     if (found.modifiedMs > 0) reply.header('last-modified', new Date(found.modifiedMs).toUTCString());
-    if (request.headers['if-none-match'] === tag) return reply.code(304).send();
+    if (request.headers['if-none-match'] === etag) return reply.code(304).send();
     return reply.type(found.mediaType).send(Buffer.from(found.bytes));
   });
 }

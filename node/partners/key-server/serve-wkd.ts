@@ -26,10 +26,10 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     const domain = requestedDomain(request);
     const { name } = request.params;
     const { l: local } = request.query;
-    if (local === undefined) return keys.ofWebKeyName({ domain, name });
+    if (local === undefined) return keys.findByWebKeyName({ domain, name });
     // `l` is the original local part, which must match the hash in the path.
     if (typeof local !== 'string' || local.length > LOCAL_CHARS_MAX || wkdName(local) !== name) return null;
-    return keys.ofAddress({ address: `${local}@${domain}` });
+    return keys.findByAddress({ address: `${local}@${domain}` });
   }
 
   const serveKey = async (request: FastifyRequest<WkdRoute>, reply: FastifyReply): Promise<FastifyReply> => {

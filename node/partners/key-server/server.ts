@@ -22,7 +22,7 @@ import { servePage } from './serve-page.ts';
 import {
   createCaCache,
   findPublication,
-  type Publications,
+  type PublicationFinder,
   servePublications,
 } from './serve-publications.ts';
 import { serveWkd } from './serve-wkd.ts';
@@ -82,13 +82,13 @@ export async function startServer(
   certificate: ServerCertificate | null = null,
 ): Promise<RunningServer> {
   const { address: host, port, httpPort, behindTls } = deps.settings;
-  const authorities = createCaCache(deps.keys);
-  const publications: Publications = async (path) => findPublication(await authorities(), path);
+  const loadCas = createCaCache(deps.keys);
+  const publications: PublicationFinder = async (path) => findPublication(await loadCas(), path);
 
   const app = createHttpApp(deps, certificate !== null || behindTls, certificate);
   serveWkd(app, deps);
   serveDomainKey(app, deps);
-  servePage(app, deps, authorities);
+  servePage(app, deps, loadCas);
   const plain = httpPort === undefined ? null : createHttpApp(deps, false, null);
   if (plain) serveChallenges(plain, deps.findChallenge);
   for (const listener of plain === null ? [app] : [app, plain]) {
@@ -101,6 +101,8 @@ export async function startServer(
     url,
     plainUrl: plain && (await plain.listen({ host, port: httpPort ?? 0 })),
     renew: (renewed) => (app.server as HttpsServer).setSecureContext(renewed),
-    stop: async () => void (await Promise.all([app.close(), plain?.close()])),
+    async stop() {
+      await Promise.all([app.close(), plain?.close()]);
+    },
   };
 }

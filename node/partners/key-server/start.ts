@@ -46,9 +46,9 @@ export const start: StartProcess = async (context) => {
   );
   let secureContext = certificate.initial && createTlsContext(certificate.initial);
   const search = createDirectorySearch({ keys, lookUp }, secureContext !== null);
-  const ports = { address, port: ldapPort, tlsPort: ldapsPort, proxyProtocol };
-  const directory = await startLdap(
-    ports,
+  const ldapOptions = { address, port: ldapPort, tlsPort: ldapsPort, proxyProtocol };
+  const ldapServer = await startLdap(
+    ldapOptions,
     { search, secureContext: () => secureContext, SNICallback: certificate.initial?.SNICallback },
     log,
   );
@@ -57,13 +57,13 @@ export const start: StartProcess = async (context) => {
     server.renew(renewed);
   });
   log.info(
-    { url: server.url, http: server.plainUrl, ldap: directory.port, ldaps: directory.tlsPort },
+    { url: server.url, http: server.plainUrl, ldap: ldapServer.port, ldaps: ldapServer.tlsPort },
     'key server',
   );
   return {
     async stop() {
       certificate.stop();
-      await Promise.all([server.stop(), directory.stop()]);
+      await Promise.all([server.stop(), ldapServer.stop()]);
       keys.close();
       ocsp.close();
     },

@@ -13,16 +13,16 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 const KEYS_MAX = 20_000; // The least recently used are forgotten first.
 const PER_KEY_MAX = 5_000;
 
-type NamedUsage = Usage & { readonly id?: string };
+type UsageEntry = Usage & { readonly id?: string };
 
 export interface UsageLog {
-  get(key: string): readonly NamedUsage[];
-  add(key: string, usage: NamedUsage): void;
+  get(key: string): readonly UsageEntry[];
+  add(key: string, usage: UsageEntry): void;
 }
 
 export function createUsageLog(): UsageLog {
-  const entries = boundedCache<readonly NamedUsage[]>(KEYS_MAX);
-  const get = (key: string): readonly NamedUsage[] => entries.get(key) ?? [];
+  const entries = boundedCache<readonly UsageEntry[]>(KEYS_MAX);
+  const get = (key: string): readonly UsageEntry[] => entries.get(key) ?? [];
   return {
     get,
     add(key, usage) {
@@ -42,7 +42,7 @@ interface OutgoingMessage extends Usage {
   readonly sender: string;
   /** The browser's IP address. */
   readonly peer: string;
-  /** Given if the limit per recipient applies. */
+  /** Set if the per-recipient limit applies. */
   readonly recipient?: string;
 }
 

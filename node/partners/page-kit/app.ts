@@ -43,10 +43,10 @@ export function createPublicApp(site: PublicAppOptions): FastifyInstance {
   // The type of an HTTPS app differs only in its raw server.
   const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;
   const perNetwork = proxy.behindTls || hasProxies ? Infinity : connections.perNetwork;
-  const open = new OpenConnections({ ...connections, perNetwork });
-  open.attachTo(app.server);
+  const openConnections = new OpenConnections({ ...connections, perNetwork });
+  openConnections.attachTo(app.server);
   requireProxyProtocol(app.server, proxy.proxyProtocol, site.log);
-  app.addHook('preClose', async () => open.closeAll());
+  app.addHook('preClose', async () => openConnections.closeAll());
   const headers = { ...securityHeaders(isTls, null), 'cache-control': 'no-store' };
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(headers);

@@ -12,12 +12,12 @@ export function askSenderForm({ language }: PageContext, sender: string): Html {
 }
 
 /** `path` is the sign-in page's, relative to the root. */
-export const backToSignIn = ({ language, root }: PageContext, path: string): Html =>
+export const backToSignInLink = ({ language, root }: PageContext, path: string): Html =>
   html`<p><a href="${root}${path}">${pageTexts(language)('pdfPassword.back')}</a></p>`;
 
 export function senderAskedPage(pageContext: PageContext, sender: string, signInPath: string): string {
   const t = pageTexts(pageContext.language);
   const text = html`<p class="success" role="status">${t('pdfPassword.asked', { sender })}</p>
-${backToSignIn(pageContext, signInPath)}`;
+${backToSignInLink(pageContext, signInPath)}`;
   return page(pageContext, t('pdfPassword.askedTitle'), text);
 }

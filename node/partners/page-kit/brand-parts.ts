@@ -16,7 +16,7 @@ const externalLink = (url: string, label: string): Html =>
 const joinHtml = (parts: readonly Html[], separator: string): Html =>
   new Html(parts.map(({ text }) => text).join(separator));
 
-function withLinks(line: string): Html {
+function linkify(line: string): Html {
   const parts = line
     .split(WEB_ADDRESS)
     .map((part, i) =>
@@ -29,7 +29,7 @@ function withLinks(line: string): Html {
 export function brandFooter({ organisation, footer, contact }: Branding, language: Language): Html {
   const t = pageTexts(language);
   const { phone = '', email = '', address = '', legalUrl = '', privacyUrl = '' } = contact ?? {};
-  const line = (...parts: (Html | '')[]): Html | null => {
+  const renderLine = (...parts: (Html | '')[]): Html | null => {
     const nonEmpty = parts.filter((part) => part !== '');
     return nonEmpty.length === 0 ? null : html`<p>${joinHtml(nonEmpty, ' · ')}</p>`;
   };
@@ -38,11 +38,11 @@ export function brandFooter({ organisation, footer, contact }: Branding, languag
   const text = footer
     .split(/\n{2,}/)
     .filter((paragraph) => paragraph.trim() !== '')
-    .map((paragraph) => html`<p>${joinHtml(paragraph.split('\n').map(withLinks), '<br>')}</p>`);
-  return html`${line(postalAddress)}${line(
+    .map((paragraph) => html`<p>${joinHtml(paragraph.split('\n').map(linkify), '<br>')}</p>`);
+  return html`${renderLine(postalAddress)}${renderLine(
     phone && html`<a href="${telUrl(phone)}">${phone.replaceAll(' ', '\u00a0')}</a>`,
     email && html`<a href="mailto:${email}">${email}</a>`,
-  )}${text}${line(
+  )}${text}${renderLine(
     legalUrl && externalLink(legalUrl, t('branding.legalNotice')),
     privacyUrl && externalLink(privacyUrl, t('branding.privacyPolicy')),
   )}`;
@@ -50,9 +50,9 @@ export function brandFooter({ organisation, footer, contact }: Branding, languag
 
 /** A padlock on the organisation's colour. Logos are too wide to be legible at 16 pixels. */
 export function faviconLink({ colour }: Branding): Html {
-  const ink = contrastColour(colour);
+  const foreground = contrastColour(colour);
   const svg =
     `<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'><rect width='16' height='16' rx='3' fill='${colour}'/>` +
-    `<path d='M4 7h8v6H4z' fill='${ink}'/><path d='M6 7V5a2 2 0 0 1 4 0v2' fill='none' stroke='${ink}' stroke-width='1.4'/></svg>`;
+    `<path d='M4 7h8v6H4z' fill='${foreground}'/><path d='M6 7V5a2 2 0 0 1 4 0v2' fill='none' stroke='${foreground}' stroke-width='1.4'/></svg>`;
   return html`<link rel="icon" type="image/svg+xml" href="data:image/svg+xml;base64,${btoa(svg)}">`;
 }

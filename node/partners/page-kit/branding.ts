@@ -20,7 +20,7 @@ export interface Branding {
 type Models = Pick<ReadModels, 'users' | 'pdf'>;
 
 const DEFAULT_COLOUR = '#1c5d99'; // The built-in template's colour.
-/** Only a PDF's footer is about one message. */
+/** Per-message placeholders are filled only in a PDF's footer, and are blank on web pages. */
 const MESSAGE_PLACEHOLDERS = { sender: '', recipient: '', subject: '', date: '', until: '' };
 
 /** Here and below, `domain` may also be an address. */

@@ -32,9 +32,9 @@ export interface ComposeFormProps {
   readonly storageKey: string;
   readonly session: string;
   /** Shown when the session has ended and there is no link for signing in again. */
-  readonly ended: string;
+  readonly sessionEndedText: string;
   /** The URL at which the author can sign in again. The script prefers the link that opened this window, so it may be empty. */
-  readonly signIn?: string;
+  readonly signInUrl?: string;
   /** The submission id, generated with the form. */
   readonly submission: string;
   readonly message: string;
@@ -49,7 +49,7 @@ export interface ComposeFormProps {
 }
 
 /** The number of file inputs without JavaScript, where each input keeps only one selection and phones select one file at a time. */
-const PLAIN_INPUTS = 5;
+const NO_SCRIPT_FILE_INPUTS = 5;
 
 const limitPlaceholders = (language: Language, limits: ComposeLimits) => ({
   size: formatFileSize(language, limits.bytesMax),
@@ -71,16 +71,16 @@ export function problemText(
 
 export function composeForm({ language }: PageContext, limits: ComposeLimits, props: ComposeFormProps): Html {
   const t = pageTexts(language);
-  const limit = limitPlaceholders(language, limits);
+  const placeholders = limitPlaceholders(language, limits);
   const { draft } = props;
-  const extraInputs = Array.from({ length: Math.min(PLAIN_INPUTS, limits.filesMax) - 1 }, (_, i) => {
+  const extraInputs = Array.from({ length: Math.min(NO_SCRIPT_FILE_INPUTS, limits.filesMax) - 1 }, (_, i) => {
     return html`<input name="file" type="file" multiple aria-label="${`${t('common.files')} ${i + 2}`}">`;
   });
   const draftAttributes =
     draft &&
     html` data-draft-place="${draft.url}" data-draft-kept="${draft.savedText}" data-draft-apart="${draft.conflictText}"`;
   // The script fills in `{percent}` and `{name}`.
-  return html`<form method="post" action="${props.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${props.storageKey}" data-session="${props.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${props.ended}" data-resumed="${t('common.signedInAgain')}" data-reducing="${t('common.photos.reducing')}" data-reducible="${t('common.photos.suggestion')}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${draftAttributes ?? null}>
+  return html`<form method="post" action="${props.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${props.storageKey}" data-session="${props.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${props.sessionEndedText}" data-resumed="${t('common.signedInAgain')}" data-reducing="${t('common.photos.reducing')}" data-reducible="${t('common.photos.suggestion')}" data-large="${t('common.formProblems.tooLarge', placeholders)}" data-many="${t('common.formProblems.tooMany', placeholders)}" data-long="${t('common.formProblems.textTooLong', placeholders)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${draftAttributes ?? null}>
 ${tokenField(props.formToken)}
 <input type="hidden" name="submission" value="${props.submission}">
 ${props.above ?? null}
@@ -93,11 +93,11 @@ ${props.message}</textarea>
 <noscript class="stack">${extraInputs}</noscript>
 <ul id="chosen"></ul>
 <button type="button" id="add-files" class="quiet" aria-describedby="limit" hidden>${t('common.addFiles')}</button>
-<p id="limit" class="hint">${t('common.filesLimit', limit)}</p>
+<p id="limit" class="hint">${t('common.filesLimit', placeholders)}</p>
 <label id="reduce" class="person" hidden><input type="checkbox"> <span>${t('common.photos.reduce')} <span class="hint">${t('common.photos.effect')}</span></span></label>
 <progress id="progress" max="100" value="0" aria-labelledby="state" hidden></progress>
 <p id="state" role="status"></p>
-${props.signIn === undefined ? null : html`<a id="sign-in" class="button strong" href="${props.signIn}" target="sealgate-sign-in" data-reason="${t('common.signedOutWhileWriting')}" hidden>${t('common.signInAgain')}</a>`}
+${props.signInUrl === undefined ? null : html`<a id="sign-in" class="button strong" href="${props.signInUrl}" target="sealgate-sign-in" data-reason="${t('common.signedOutWhileWriting')}" hidden>${t('common.signInAgain')}</a>`}
 <button type="submit">${t('common.send')}</button>
 ${props.below ?? null}
 </form>`;

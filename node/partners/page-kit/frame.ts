@@ -23,7 +23,7 @@ export interface PageContext {
     readonly nav: Html;
     /** False hides the links to the account pages. */
     readonly hasAccount?: boolean;
-    readonly sheets: readonly string[];
+    readonly styleSheets: readonly string[];
     readonly scripts: readonly string[];
   };
 }
@@ -44,7 +44,7 @@ export function page(pageContext: PageContext, title: string, content: Html): st
 ${faviconLink(branding)}
 <link rel="stylesheet" href="${root}portal.css">
 <link rel="stylesheet" href="${root}look/${branding.colour.slice(1)}.css">
-${(extras?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
+${(extras?.styleSheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
 </head>
 <body>
 <header class="band"><div class="inner">${renderBrand(branding)}</div></header>

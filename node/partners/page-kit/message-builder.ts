@@ -21,7 +21,7 @@ import { createNameDeduplicator } from '#domain/partners/pdf/attachment-name.ts'
 const LINE_BYTES = 57; // One line of base64, so that chunks can be encoded separately and concatenated.
 const NAME_CHARS_MAX = 200; // Longer than any real name; keeps the field short.
 const REFERENCES_MAX = 30; // More than any mail client uses.
-const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
+const MEDIA_TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
 
 export interface HeaderFields {
   /** The external user. */
@@ -43,19 +43,21 @@ export interface HeaderFields {
 export class MessageBuilder {
   readonly #boundary: string;
   readonly #uniqueName = createNameDeduplicator();
-  #rest: Uint8Array = new Uint8Array(0);
+  #remainder: Uint8Array = new Uint8Array(0);
 
   constructor(boundary: string) {
     this.#boundary = boundary;
   }
 
   /** The header and the text part. The gateway adds the Message-ID, with which it detects duplicate submissions. */
-  begin(head: HeaderFields, message: string): Uint8Array {
-    const { from, to, cc, subject, quoted, atMs } = head;
-    const fromName = [...toSingleLine(head.fromName ?? '').toWellFormed()].slice(0, NAME_CHARS_MAX).join('');
-    const [inReplyTo = ''] = extractMessageIds(head.inReplyTo);
+  begin(headers: HeaderFields, message: string): Uint8Array {
+    const { from, to, cc, subject, quoted, atMs } = headers;
+    const fromName = [...toSingleLine(headers.fromName ?? '').toWellFormed()]
+      .slice(0, NAME_CHARS_MAX)
+      .join('');
+    const [inReplyTo = ''] = extractMessageIds(headers.inReplyTo);
     // RFC 5322 §3.6.4: the original's references, then its own id.
-    const references = [...extractMessageIds(head.references).slice(-REFERENCES_MAX), inReplyTo]
+    const references = [...extractMessageIds(headers.references).slice(-REFERENCES_MAX), inReplyTo]
       .join(' ')
       .trim();
     const text = `${message}${quoted}`.toWellFormed().replace(/\r\n|\r|\n/g, '\r\n');
@@ -84,7 +86,7 @@ export class MessageBuilder {
     const name = this.#uniqueName(sanitizeFileName(rawName));
     const lower = rawType.toLowerCase();
     const type =
-      TYPE.test(lower) && !/^(multipart|message)\//.test(lower) ? lower : 'application/octet-stream';
+      MEDIA_TYPE.test(lower) && !/^(multipart|message)\//.test(lower) ? lower : 'application/octet-stream';
     return Buffer.concat([
       asciiBytes(`\r\n--${this.#boundary}\r\n`),
       structuredField('Content-Type', type),
@@ -95,15 +97,15 @@ export class MessageBuilder {
   }
 
   encodeChunk(bytes: Uint8Array): Uint8Array {
-    const buffered = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    const buffered = this.#remainder.length === 0 ? bytes : Buffer.concat([this.#remainder, bytes]);
     const wholeLineBytes = buffered.length - (buffered.length % LINE_BYTES);
-    this.#rest = Buffer.from(buffered.subarray(wholeLineBytes));
+    this.#remainder = Buffer.from(buffered.subarray(wholeLineBytes));
     return Buffer.concat([...encodeBase64([buffered.subarray(0, wholeLineBytes)])]);
   }
 
   endFile(): Uint8Array {
-    const last = Buffer.concat([...encodeBase64([this.#rest])]);
-    this.#rest = new Uint8Array(0);
+    const last = Buffer.concat([...encodeBase64([this.#remainder])]);
+    this.#remainder = new Uint8Array(0);
     return last;
   }
 

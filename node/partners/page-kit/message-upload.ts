@@ -15,7 +15,7 @@ import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.t
 import type { ComposeLimits, UploadProblem } from './compose-form.ts';
 import { type HeaderFields, MessageBuilder } from './message-builder.ts';
 
-const HEADER_BYTES_MAX = 64 * 1024; // The sealed file's header holds only a few addresses and facts.
+const HEADER_BYTES_MAX = 64 * 1024; // The sealed file's header holds only a few addresses and other metadata.
 
 export function createUploadFile(
   spool: SpoolWriter,
@@ -34,11 +34,11 @@ export function createUploadFile(
 }
 
 /** Only the message text may be long. All other form fields are truncated to this length. */
-const CHARS_MAX = 2_000; // An address, a subject, a token.
+const FIELD_CHARS_MAX = 2_000; // An address, a subject, a token.
 
 export function appendField(fields: URLSearchParams, name: string, value: string): void {
   if (name === 'message' && fields.has(name)) return;
-  fields.append(name, name === 'message' ? value : value.slice(0, CHARS_MAX));
+  fields.append(name, name === 'message' ? value : value.slice(0, FIELD_CHARS_MAX));
 }
 
 /** The destination of the sealed data. */
@@ -55,7 +55,7 @@ export interface UploadFile {
 export interface ForwardedFile {
   readonly name: string;
   readonly type: string;
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
 }
 
 export interface UploadOptions {
@@ -78,7 +78,7 @@ export type UploadResult =
       /** A digest of the text and files. The same form with different content is a different message. */
       readonly content: string;
       /** The offset at which the message starts in the sealed file. Any data before it belongs at the end. */
-      readonly beginsAt: number;
+      readonly startOffset: number;
       readonly files: number;
       readonly message: string;
       readonly fields: URLSearchParams;
@@ -90,7 +90,7 @@ export type UploadResult =
       readonly fields: URLSearchParams;
     };
 
-const SUBMISSION = /^[0-9A-HJKMNP-TV-Z]{26}$/;
+const SUBMISSION_ID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 
 export class MessageUpload {
   readonly #options: UploadOptions;
@@ -98,11 +98,11 @@ export class MessageUpload {
   readonly #builder = new MessageBuilder(newBoundary());
   /** In form order. For a single-valued field, the first value counts. */
   readonly fields = new URLSearchParams();
-  readonly #content = createHash('sha256');
+  readonly #contentHash = createHash('sha256');
   #isHeaderWritten = false;
-  #files = 0;
+  #fileCount = 0;
   #bytes = 0;
-  readonly #reading = new Lock();
+  readonly #readLock = new Lock();
   #problem: UploadProblem | null = null;
 
   /** `onRejected` is called immediately, even in the middle of a file. */
@@ -128,7 +128,7 @@ export class MessageUpload {
   /** Queues a file after the previous ones. */
   file(stream: Readable, name: string, type: string): void {
     // Reading fails if the stream ends too early.
-    void this.#reading.run(() => this.#read(stream, name, type).catch(() => this.reject('cutOff')));
+    void this.#readLock.run(() => this.#read(stream, name, type).catch(() => this.reject('cutOff')));
   }
 
   /** Discards what has been written. */
@@ -141,49 +141,50 @@ export class MessageUpload {
 
   /** Call when the form has ended. A full disk is reported as `unavailableText`. */
   async finish(): Promise<UploadResult> {
-    await this.#reading.idle();
+    await this.#readLock.idle();
     const { file, formToken } = this.#options;
     const { fields } = this;
     const message = this.message ?? '';
     const submission = fields.get('submission') ?? '';
     if (fields.get('token') !== formToken) this.reject('otherLetter');
-    else if (!SUBMISSION.test(submission)) this.reject('formTooOld');
-    else if (message.trim() === '' && this.#files === 0 && !this.#options.mayBeEmpty) this.reject('empty');
-    const beginsAt = this.#problem === null ? await this.#end(message) : 0;
+    else if (!SUBMISSION_ID.test(submission)) this.reject('formTooOld');
+    else if (message.trim() === '' && this.#fileCount === 0 && !this.#options.mayBeEmpty)
+      this.reject('empty');
+    const startOffset = this.#problem === null ? await this.#end(message) : 0;
     if (this.#problem !== null) return { kind: 'refused', problem: this.#problem, message, fields };
-    const content = this.#content.update(message).digest('base64url');
+    const content = this.#contentHash.update(message).digest('base64url');
     try {
-      await file.commit(this.#files, content);
+      await file.commit(this.#fileCount, content);
     } catch (error) {
       if (!(error instanceof SpoolError)) throw error;
       return { kind: 'refused', problem: 'unavailableText', message, fields };
     }
-    return { kind: 'stored', submission, content, beginsAt, files: this.#files, message, fields };
+    return { kind: 'stored', submission, content, startOffset, files: this.#fileCount, message, fields };
   }
 
   async #read(stream: Readable, name: string, type: string): Promise<void> {
     let sizeBytes = 0;
     if (name !== '') this.#beginFile(name, type);
-    for await (const piece of stream as AsyncIterable<Buffer>) {
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
       if (this.#problem !== null) continue; // Drain the stream, since the parser waits for that.
       if (name === '' && sizeBytes === 0) this.#beginFile(name, type);
-      sizeBytes += piece.length;
-      this.#bytes += piece.length;
+      sizeBytes += chunk.length;
+      this.#bytes += chunk.length;
       if (this.#bytes > this.#options.limits.bytesMax) this.reject('tooLarge');
-      this.#content.update(piece);
-      await this.#options.file.push(this.#builder.encodeChunk(piece));
+      this.#contentHash.update(chunk);
+      await this.#options.file.push(this.#builder.encodeChunk(chunk));
     }
     if (name === '' && sizeBytes === 0) return; // An input without a file.
-    this.#content.update(`${sizeBytes}`);
+    this.#contentHash.update(`${sizeBytes}`);
     this.#options.file.push(this.#builder.endFile());
   }
 
   #beginFile(name: string, type: string): void {
-    this.#files += 1;
-    if (this.#files > this.#options.limits.filesMax) this.reject('tooMany');
-    if (this.#files === 1 && this.message !== null) this.#begin(this.message);
+    this.#fileCount += 1;
+    if (this.#fileCount > this.#options.limits.filesMax) this.reject('tooMany');
+    if (this.#fileCount === 1 && this.message !== null) this.#begin(this.message);
     if (!this.#isHeaderWritten && this.#options.fieldsFirst) this.reject('cutOff');
-    this.#content.update(JSON.stringify([name, type]));
+    this.#contentHash.update(JSON.stringify([name, type]));
     this.#options.file.push(this.#builder.beginFile(name, type));
   }
 
@@ -200,16 +201,16 @@ export class MessageUpload {
   /** If the text came after the files, it is written after them. Returns the offset at which the message starts. */
   async #end(message: string): Promise<number> {
     const { file, forwarded = [] } = this.#options;
-    if (!this.#isHeaderWritten && this.#files === 0) this.#begin(message);
-    for (const { name, type, pieces } of forwarded) {
+    if (!this.#isHeaderWritten && this.#fileCount === 0) this.#begin(message);
+    for (const { name, type, chunks } of forwarded) {
       file.push(this.#builder.beginFile(name, type));
-      for (const piece of pieces) await file.push(this.#builder.encodeChunk(piece));
+      for (const chunk of chunks) await file.push(this.#builder.encodeChunk(chunk));
       file.push(this.#builder.endFile());
     }
     file.push(this.#builder.end());
     if (this.#isHeaderWritten) return 0;
-    const beginsAt = file.sizeBytes;
+    const startOffset = file.sizeBytes;
     this.#begin(message);
-    return beginsAt;
+    return startOffset;
   }
 }

@@ -1,4 +1,4 @@
-/** The password and code fields of every form. Each includes its label, and belongs in a `stack`. */
+/** The password and code fields of every form. Each includes its label, and needs a `.stack` CSS container. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import { Html, html } from './html.ts';

@@ -62,7 +62,7 @@ export function receiveUpload(
     const rejectUpload = (problem: UploadProblem): void => {
       if (!settled) upload.reject(problem); // A complete upload is kept even if the browser disconnects.
     };
-    form.on('field', (name, value, _cutName, isTruncated) => {
+    form.on('field', (name, value, _isNameTruncated, isTruncated) => {
       upload.field(name, value);
       if (name !== 'message') return;
       if (isTruncated || Buffer.byteLength(value) > messageBytesMax) rejectUpload('textTooLong');
@@ -71,7 +71,7 @@ export function receiveUpload(
     form.on('file', (_name, stream, filename, _encoding, type) => {
       stream.on('limit', () => rejectUpload('tooLarge'));
       stream.on('error', () => rejectUpload('cutOff'));
-      upload.file(stream, originalName(filename), type);
+      upload.file(stream, decodeFileName(filename), type);
     });
     form.on('filesLimit', () => rejectUpload('tooMany'));
     form.on('fieldsLimit', () => rejectUpload('cutOff'));
@@ -85,7 +85,7 @@ export function receiveUpload(
 }
 
 /** Browsers percent-encode quotation marks and line breaks in file names (HTML Standard, multipart/form-data). */
-function originalName(filename: string | undefined): string {
+function decodeFileName(filename: string | undefined): string {
   return (filename ?? '').replace(/%(22|0D|0A)/g, (_whole, hex) => (hex === '22' ? '"' : ' '));
 }
 

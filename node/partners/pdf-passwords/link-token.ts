@@ -13,14 +13,14 @@ const joinUrl = (portalUrl: string, path: string): string => `${portalUrl.replac
 /** The target of the reply button. */
 export const replyUrl = (portalUrl: string, token: string): string => joinUrl(portalUrl, `answer/${token}`);
 
-/** The page for a forgotten password, given the target of the reply button. */
+/** Derives the forgotten-password URL from a reply URL. */
 export const forgotUrl = (url: string): string => url.replace(/answer(?=\/[^/]+$)/, 'forgot');
 
 /** Where an invited recipient chooses a password. */
 export const registrationUrl = (portalUrl: string, token: string): string =>
   joinUrl(portalUrl, `register/${token}`);
 
-/** Fields may only be added. */
+/** Optional data in a link. Issued links must stay valid, so fields may only be added. */
 export const linkDetailsSchema = z.object({
   /** The version of the password that opens the PDF. */
   password: z.number().int(),

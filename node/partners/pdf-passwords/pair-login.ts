@@ -22,13 +22,13 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type PairName, type PairPorts, readPair } from './pair-passwords.ts';
+import { type PairId, type PairPorts, readPair } from './pair-passwords.ts';
 
 type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
 
 const DIGEST_CHARS = 32; // 128 bits, so addresses do not collide.
 
-function addressStream(address: string): string {
+function ipAddressStream(address: string): string {
   const digest = createHash('sha256')
     .update(`pdf-address|${toNetworkKey(address)}`)
     .digest('hex');
@@ -42,17 +42,17 @@ function addressStream(address: string): string {
 export async function ipLockedUntil(
   ledger: Ledger,
   address: string,
-  pair: PairName,
+  pair: PairId,
   atMs: number,
 ): Promise<number> {
-  const { lockedUntil, last } = foldStream(
+  const { lockedUntil, lastEventAt } = foldStream(
     pdfAddressDecider,
-    await ledger.readStream(addressStream(address)),
+    await ledger.readStream(ipAddressStream(address)),
   );
   if (atMs >= lockedUntil) return 0;
   const stream = pdfAccessStream(pair.sender, pair.recipient);
   const { unlockedAt = 0 } = foldStream(pdfAccessDecider, await ledger.readStream(stream));
-  return unlockedAt >= last ? 0 : lockedUntil;
+  return unlockedAt >= lastEventAt ? 0 : lockedUntil;
 }
 
 export async function recordIpAttempt(
@@ -63,7 +63,7 @@ export async function recordIpAttempt(
 ): Promise<void> {
   const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
   const step = metaForStep(meta, 'address');
-  await execute(ledger, pdfAddressDecider, addressStream(address), { type, at: meta.atMs }, step);
+  await execute(ledger, pdfAddressDecider, ipAddressStream(address), { type, at: meta.atMs }, step);
 }
 
 export interface LoginPorts {
@@ -73,7 +73,7 @@ export interface LoginPorts {
 
 export type LoginResult =
   /** `password` is the version of the event that carries it. A session ends when its password does. */
-  | { readonly kind: 'in'; readonly password: number }
+  | { readonly kind: 'authenticated'; readonly password: number }
   | { readonly kind: 'wrong' }
   /** The message's password was made on the other side of a partition, and is not known here yet. */
   | { readonly kind: 'unavailable' }
@@ -82,41 +82,41 @@ export type LoginResult =
 interface Credentials {
   readonly password: string;
   /** The time of the message being replied to, whose password is accepted as well as the current one. */
-  readonly writtenAt: number;
+  readonly messageSentAtMs: number;
   /** The number of that message's password, if it was made offline. */
-  readonly sentWith?: number | undefined;
+  readonly offlinePasswordNumber?: number | undefined;
 }
 
 async function isFromOtherPartition(
   ledger: LoginPorts['ledger'],
   { passwords, version }: PdfPair,
-  sentWith: number | undefined,
+  offlinePasswordNumber: number | undefined,
 ): Promise<boolean> {
   if (version > 0 && passwords.length === 0) return false; // Erased.
-  if (sentWith !== undefined && sentWith >= OFFLINE_NUMBER_MIN)
-    return !passwords.some((entry) => entry.version === sentWith);
+  if (offlinePasswordNumber !== undefined && offlinePasswordNumber >= OFFLINE_NUMBER_MIN)
+    return !passwords.some((entry) => entry.version === offlinePasswordNumber);
   if (passwords.some((entry) => entry.version < OFFLINE_NUMBER_MIN)) return false;
   return (await ledger.offline?.status())?.active === true;
 }
 
 export async function logIn(
   ports: LoginPorts,
-  pair: PairName,
-  { password, writtenAt, sentWith }: Credentials,
+  pair: PairId,
+  { password, messageSentAtMs, offlinePasswordNumber }: Credentials,
   meta: CommandMeta,
   /** False if a second factor follows. Until then, the attempt counts as failed. */
-  completes = true,
+  isFinalStep = true,
 ): Promise<LoginResult> {
   const state = await readPair(ports.ledger, pair);
-  if (await isFromOtherPartition(ports.ledger, state, sentWith)) return { kind: 'unavailable' };
-  const passwords = replyPasswords(pairVisibleTo(state, sentWith), writtenAt);
+  if (await isFromOtherPartition(ports.ledger, state, offlinePasswordNumber)) return { kind: 'unavailable' };
+  const passwords = replyPasswords(pairVisibleTo(state, offlinePasswordNumber), messageSentAtMs);
   if (passwords.length === 0) return { kind: 'wrong' };
-  const access = pdfAccessStream(pair.sender, pair.recipient);
+  const accessStream = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
   const attemptMeta = metaForStep(meta, 'attempt');
-  const attempted = await execute(ports.ledger, pdfAccessDecider, access, attempt, attemptMeta);
+  const attempted = await execute(ports.ledger, pdfAccessDecider, accessStream, attempt, attemptMeta);
   if (attempted.kind === 'refused') {
-    const { lockedUntil } = foldStream(pdfAccessDecider, await ports.ledger.readStream(access));
+    const { lockedUntil } = foldStream(pdfAccessDecider, await ports.ledger.readStream(accessStream));
     return { kind: 'locked', untilMs: lockedUntil };
   }
   const stream = pdfPairStream(pair.sender, pair.recipient);
@@ -125,9 +125,9 @@ export async function logIn(
     if (await ports.keys.checkPdfPassword({ stream, version, password })) matchedVersion ??= version;
   }
   if (matchedVersion === null) return { kind: 'wrong' };
-  if (completes) {
+  if (isFinalStep) {
     const success = { type: 'CompletePdfLogin', at: meta.atMs } as const;
-    await execute(ports.ledger, pdfAccessDecider, access, success, metaForStep(meta, 'success'));
+    await execute(ports.ledger, pdfAccessDecider, accessStream, success, metaForStep(meta, 'success'));
   }
-  return { kind: 'in', password: matchedVersion };
+  return { kind: 'authenticated', password: matchedVersion };
 }

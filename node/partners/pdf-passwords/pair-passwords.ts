@@ -49,12 +49,12 @@ export interface PairPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'> & {
     readonly offline?: Pick<OfflinePort, 'status'>;
   };
-  readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword'>;
+  readonly keys: Pick<KeysPort, 'generatePdfPassword' | 'sealPdfPassword'>;
   readonly models?: Pick<ReadModels, 'erasures'>;
 }
 
 /** `sender` may be `*`. */
-export interface PairName {
+export interface PairId {
   readonly sender: string;
   readonly recipient: string;
 }
@@ -73,22 +73,22 @@ export type SetResult =
   | { readonly kind: 'refused'; readonly refusal: PdfPairRefusal | PasswordProblem };
 
 /**
- * Returns the current password, generating one if needed. Rejects with the event log's errors; known pairs do not
- * get here.
+ * Returns the current password, generating one if needed. Rejects with the event log's errors; callers skip it for
+ * pairs that already have a password.
  */
 export async function ensurePassword(
   ports: PairPorts,
   policy: PdfPolicy,
-  pair: PairName,
+  pair: PairId,
   spoolId: string,
   meta: CommandMeta,
 ): Promise<EnsureResult> {
   const { form, bits } = policy;
   const change: PasswordChange = {
-    type: 'MakePdfPassword',
+    type: 'EnsurePdfPassword',
     origin: 'made',
     spoolId,
-    seal: (subject, eventRef) => ports.keys.makePdfPassword({ form, bits, subject, eventRef }),
+    seal: (subject, eventRef) => ports.keys.generatePdfPassword({ form, bits, subject, eventRef }),
     isDone: (state) => currentPassword(state, meta.atMs) !== null,
   };
   const { state, refusal } = await recordPassword(ports, policy, pair, change, meta);
@@ -101,11 +101,11 @@ export async function ensurePassword(
 export async function setPassword(
   ports: PairPorts,
   policy: PdfPolicy,
-  pair: PairName,
+  pair: PairId,
   input: {
     readonly password: string;
     readonly origin: Exclude<PdfPasswordOrigin, 'made' | 'imported'>;
-    /** The message whose subject gave it, which may be processed twice; otherwise empty. */
+    /** The message whose subject contained the password (it may be processed twice), or empty. */
     readonly spoolId: string;
   },
   meta: CommandMeta,
@@ -134,14 +134,14 @@ export async function setPassword(
 export async function importPassword(
   ports: PairPorts,
   policy: PdfPolicy,
-  pair: PairName,
+  pair: PairId,
   password: string,
   meta: CommandMeta,
 ): Promise<boolean> {
   const { ledger, keys } = ports;
   let isSet = false;
   const change: PasswordChange = {
-    type: 'MakePdfPassword',
+    type: 'EnsurePdfPassword',
     origin: 'imported',
     spoolId: '',
     seal: (subject, eventRef) => keys.sealPdfPassword({ password, subject, eventRef }),
@@ -160,18 +160,21 @@ export async function importPassword(
 }
 
 interface PasswordChange {
-  readonly type: 'MakePdfPassword' | 'SetPdfPassword';
+  readonly type: 'EnsurePdfPassword' | 'SetPdfPassword';
   readonly origin: PdfPasswordOrigin;
   readonly spoolId: string;
   seal(subject: string, eventRef: SecretEventRef): Promise<SealedSecret>;
   isDone(state: PdfPair, appended: boolean): boolean;
 }
 
+/** The exclusive upper bound of random password versions: the widest range that `randomInt` supports. */
+const OFFLINE_NUMBER_LIMIT = 2 ** 48;
+
 /** Retries on the latest state of the stream until the command is done or refused. */
 async function recordPassword(
   ports: PairPorts,
   policy: PdfPolicy,
-  pair: PairName,
+  pair: PairId,
   { type, origin, spoolId, seal, isDone }: PasswordChange,
   meta: CommandMeta,
 ): Promise<{ state: PdfPair; refusal: PdfPairRefusal | null }> {
@@ -190,12 +193,21 @@ async function recordPassword(
     const stored = await ports.ledger.readStream(stream);
     const state = foldStream(pdfPairDecider, stored);
     if (isDone(state, appended)) return { state, refusal: null };
-    const number = wasErased || (await isOffline()) ? randomInt(OFFLINE_NUMBER_MIN, 2 ** 48) : null;
+    const randomVersion =
+      wasErased || (await isOffline()) ? randomInt(OFFLINE_NUMBER_MIN, OFFLINE_NUMBER_LIMIT) : null;
     try {
-      const eventRef = { stream, version: number ?? stored.length + 1, kind: PDF_PASSWORD_EVENT };
+      const eventRef = { stream, version: randomVersion ?? stored.length + 1, kind: PDF_PASSWORD_EVENT };
       const secret = toRecordedSecret(await seal(`partner/${recipient}`, eventRef));
-      const facts = { sender, recipient, origin, secret, expiresAt, spoolId, ...(number && { number }) };
-      const command: PdfPairCommand = { type, ...facts, at: meta.atMs };
+      const fields = {
+        sender,
+        recipient,
+        origin,
+        secret,
+        expiresAt,
+        spoolId,
+        ...(randomVersion && { number: randomVersion }),
+      };
+      const command: PdfPairCommand = { type, ...fields, at: meta.atMs };
       const decision = pdfPairDecider.decide(command, state);
       if (decision.kind === 'refused') return { state, refusal: decision.refusal };
       // The same request may recur after its password was voided, or on the other side of a partition. It then needs a new id.
@@ -206,7 +218,7 @@ async function recordPassword(
       await appendWithRetry(ports.ledger, newEvents, { stream, version: stored.length });
       appended = true;
     } catch (error) {
-      const wentOffline = number === null && isLogUnavailable(error) && (await isOffline());
+      const wentOffline = randomVersion === null && isLogUnavailable(error) && (await isOffline());
       if ((errorCode(error) !== 'version-conflict' && !wentOffline) || attempt >= RETRIES_MAX) throw error;
     }
     // Always reread: the same request on another gateway may have recorded its own secret under this id.
@@ -214,7 +226,7 @@ async function recordPassword(
 }
 
 /** Reads a pair directly from the event log, for signing in and after a command. */
-export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: PairName): Promise<PdfPair> {
+export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: PairId): Promise<PdfPair> {
   return foldStream(pdfPairDecider, await ledger.readStream(pdfPairStream(pair.sender, pair.recipient)));
 }
 
@@ -225,7 +237,7 @@ export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: Pai
  */
 export async function isInvitationUsed(
   ledger: Pick<LedgerPort, 'readStream'>,
-  pair: PairName,
+  pair: PairId,
   invitedAt: number,
 ): Promise<boolean> {
   const stream = pdfInvitationStream(pair.sender, pair.recipient);
@@ -243,7 +255,7 @@ export type RegisterResult = SetResult | { readonly kind: 'refused'; readonly re
 export async function registerPartner(
   ports: PairPorts,
   policy: PdfPolicy,
-  pair: PairName,
+  pair: PairId,
   password: string,
   meta: CommandMeta,
 ): Promise<RegisterResult> {

@@ -33,7 +33,7 @@ interface OpenedLink {
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies } = portal;
 
-  function signIn(
+  function startSession(
     request: FastifyRequest,
     reply: FastifyReply,
     { session, messageKey }: SignedIn,
@@ -45,7 +45,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   }
 
   /** Returns the opened link with its page context, or sends an error page and returns null. */
-  async function open(
+  async function openLinkOrSendError(
     request: FastifyRequest<LinkRoute>,
     reply: FastifyReply,
     kind: ValidLink['kind'],
@@ -74,7 +74,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   }
 
   app.get<LinkRoute>('/answer/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'reply');
+    const opened = await openLinkOrSendError(request, reply, 'reply');
     if (!opened) return reply;
     const { link } = request.params;
     if (isCrossSiteNavigation(request))
@@ -88,19 +88,19 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       .filter((session) => TOKEN.test(session))
       .slice(0, SESSIONS_MAX);
     const resumed = sessions.length === 0 ? null : await backend.resume({ link, sessions });
-    if (resumed) return signIn(request, reply, resumed, '../');
+    if (resumed) return startSession(request, reply, resumed, '../');
     return sendPage(reply, 200, signInPage(opened.pageContext, opened.link, null));
   });
 
   app.get<LinkRoute>('/forgot/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'reply');
+    const opened = await openLinkOrSendError(request, reply, 'reply');
     return opened
       ? sendPage(reply, 200, forgotPage(opened.pageContext, opened.link, request.params.link, null))
       : reply;
   });
 
   app.post<LinkRoute>('/forgot/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'reply');
+    const opened = await openLinkOrSendError(request, reply, 'reply');
     if (!opened) return reply;
     const { pageContext } = opened;
     const { link } = request.params;
@@ -127,13 +127,13 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       return sent.kind === 'sent' ? showCodeForm(200, null) : showError(503, t('forgot.notSent'));
     }
     const result = await backend.signInWithCode({ link, method, code });
-    if (result.kind === 'signed-in') return signIn(request, reply, result, '../');
+    if (result.kind === 'signed-in') return startSession(request, reply, result, '../');
     if (result.kind === 'unavailable') return showCodeForm(503, t('outcomes.unavailable.text'));
     return result.kind === 'wrong' ? showCodeForm(403, t('wrongCode')) : showError(410, t('forgot.expired'));
   });
 
   app.post<LinkRoute>('/answer/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'reply');
+    const opened = await openLinkOrSendError(request, reply, 'reply');
     if (!opened) return reply;
     const fields = formFields(request);
     const showForm = (status: number, problem: SignInError): FastifyReply =>
@@ -142,7 +142,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const result = await backend.signIn({ link: request.params.link, password, address: request.ip });
     switch (result.kind) {
       case 'signed-in':
-        return signIn(request, reply, result, '../');
+        return startSession(request, reply, result, '../');
       case 'code':
         return sendPage(
           reply,
@@ -172,7 +172,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const result = await backend.confirm({ pending, code, address: request.ip });
     switch (result.kind) {
       case 'signed-in':
-        return signIn(request, reply, result, './');
+        return startSession(request, reply, result, './');
       case 'locked':
         return showForm(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
@@ -187,13 +187,13 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   });
 
   app.get<LinkRoute>('/register/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'invitation');
+    const opened = await openLinkOrSendError(request, reply, 'invitation');
     if (opened) sendPage(reply, 200, renderInvitation(opened, null));
     return reply;
   });
 
   app.post<LinkRoute>('/register/:link', async (request, reply) => {
-    const opened = await open(request, reply, 'invitation');
+    const opened = await openLinkOrSendError(request, reply, 'invitation');
     if (!opened) return reply;
     const fields = formFields(request);
     const password = fields.get('password') ?? '';

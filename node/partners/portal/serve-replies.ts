@@ -35,7 +35,7 @@ interface Authenticated {
 
 export function serveReplies(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies, settings } = portal;
-  let uploads = 0;
+  let activeUploads = 0;
 
   /** Returns the session, or sends an error page, which shows any submitted text, and returns null. */
   async function authenticate(
@@ -71,11 +71,11 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     { view, pageContext }: Authenticated,
     message: string,
     problem: FormProblem | LimitReached | null,
-    isToAll = false,
+    isReplyAll = false,
     // The last part of a spool id: sortable by time, and the same for one reply on every gateway.
     submission = newSpoolId('portal', 1, Date.now()).split('.')[2]!,
   ): string =>
-    replyPage(pageContext, view, toComposeLimits(settings), { submission, message, problem, isToAll });
+    replyPage(pageContext, view, toComposeLimits(settings), { submission, message, problem, isReplyAll });
 
   async function receiveReply(request: MessageRequest, reply: FastifyReply): Promise<void> {
     const readSubmittedText = (): Promise<string> => readMessage(request);
@@ -83,7 +83,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     if (!auth) return;
     const { view, pageContext } = auth;
     const upload = newSpoolId('portal', 1, Date.now());
-    let isToAll = false;
+    let isReplyAll = false;
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: createUploadFile(portal.spool, upload, (sizeBytes) =>
         uploadHeader(upload, view, request, sizeBytes),
@@ -92,12 +92,12 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       formToken: view.formToken,
       buildHeader: (fields) => {
         // Decided once, so that the header and the envelope agree.
-        isToAll = fields.has('all');
+        isReplyAll = fields.has('all');
         return {
           from: view.recipient,
           ...(view.recipientName !== '' && { fromName: view.recipientName }),
           to: view.to,
-          cc: isToAll ? view.cc : [],
+          cc: isReplyAll ? view.cc : [],
           subject: replySubject(view.subject),
           inReplyTo: view.messageId,
           references: '',
@@ -114,24 +114,24 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       else sendPage(reply, 422, renderReplyForm(auth, message, problem, uploaded.fields.has('all')));
       return;
     }
-    const { submission, content, beginsAt, files, message } = uploaded;
-    const result = { submission, content, upload, beginsAt, attachments: files, isToAll };
+    const { submission, content, startOffset, files, message } = uploaded;
+    const result = { submission, content, upload, startOffset, attachments: files, isReplyAll };
     const outcome = await backend.submit({ session: view.session, ...result });
     const { kind } = outcome;
-    if (kind === 'sent' && isToAll !== view.repliedToAll) {
-      const renewed = await backend.view({ session: view.session, repliedToAll: isToAll });
+    if (kind === 'sent' && isReplyAll !== view.repliedToAll) {
+      const renewed = await backend.view({ session: view.session, repliedToAll: isReplyAll });
       if (renewed.kind === 'valid') cookies.setSession(reply, view.messageKey, renewed.session);
     }
     if (kind === 'sent') reply.redirect('./sent', 303);
     else if (kind === 'limited')
-      sendPage(reply, 429, renderReplyForm(auth, message, outcome, isToAll, submission));
+      sendPage(reply, 429, renderReplyForm(auth, message, outcome, isReplyAll, submission));
     else if (kind === 'ended')
       sendPage(reply, 401, outcomePage({ ...pageContext, returnPath: null }, 'ended', message));
     // Keep the submission id, so that a retry is deduplicated even if this attempt succeeded.
-    else sendPage(reply, 503, renderReplyForm(auth, message, 'unavailableText', isToAll, submission));
+    else sendPage(reply, 503, renderReplyForm(auth, message, 'unavailableText', isReplyAll, submission));
   }
 
-  function serve(prefix: string): void {
+  function registerRoutes(prefix: string): void {
     const servePage = (path: string, render: (auth: Authenticated) => string | Promise<string>): void => {
       app.get(`${prefix}/${path}`, async (request: MessageRequest, reply) => {
         const auth = await authenticate(request, reply, path);
@@ -147,16 +147,16 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     servePage('password', (auth) => passwordChangePage(auth, null));
 
     app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
-      if (uploads >= UPLOADS_MAX) {
+      if (activeUploads >= UPLOADS_MAX) {
         const message = await readMessage(request);
         const pageContext = unbrandedPageContext(portal, request);
         return sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
       }
-      uploads += 1;
+      activeUploads += 1;
       try {
         await receiveReply(request, reply);
       } finally {
-        uploads -= 1;
+        activeUploads -= 1;
       }
       return reply;
     });
@@ -193,8 +193,8 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     });
   }
 
-  serve('');
-  serve(`/letter/:letter(${MESSAGE_KEY.source})`);
+  registerRoutes('');
+  registerRoutes(`/letter/:letter(${MESSAGE_KEY.source})`);
 }
 
 const readMessage = async (request: FastifyRequest): Promise<string> =>

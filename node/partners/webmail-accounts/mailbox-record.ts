@@ -27,8 +27,8 @@ export const resolvePartnerLanguage = (
 
 export function toMailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
   const { status, name, publicKey, version } = account;
-  const { password: passwordVersion, untold: unpublishedVersion, lock: encryptedPrivateKey } = account;
-  const { secondRemoved: twoFactorRemovedVersion } = account;
+  const { password: passwordVersion, unpublishedVersion, lock: encryptedPrivateKey } = account;
+  const { twoFactorRemovedVersion } = account;
   const isClosed = status === 'closed';
   const hasOwnPassword = account.chosenAt !== null;
   return {
@@ -53,7 +53,7 @@ interface QueueOptions {
   readonly node: string;
   readonly nowMs: number;
   /** Sent once the first server has the record. */
-  readonly followedBy?: FollowUpMessage;
+  readonly followUp?: FollowUpMessage;
 }
 
 /** Sends the record through the queue, so an unreachable server gets it later. It is durable once this resolves. */
@@ -69,7 +69,7 @@ export async function queueForMailbox(
   ports: SystemQueuePorts,
   { address }: Pick<WebmailAccount, 'address'>,
   buildDelivery: (server: string) => Delivery | AccessChangeDelivery,
-  { servers, node, nowMs, followedBy }: QueueOptions,
+  { servers, node, nowMs, followUp }: QueueOptions,
 ): Promise<void> {
   const headerBytes = Buffer.from(`To: <${address}>\r\n\r\n`);
   const buildHeader = (server: string): QueueHeader => {
@@ -94,8 +94,8 @@ export async function queueForMailbox(
       },
       webmail: { server, delivery, headerBytes: headerBytes.length },
     };
-    if (!followedBy) return header;
-    const then = [followedBy]; // The follow-up messages.
+    if (!followUp) return header;
+    const then = [followUp]; // The follow-up messages.
     return { ...header, then };
   };
   const entries = servers.map((server) => ({ header: buildHeader(server), pieces: [headerBytes] }));
@@ -120,12 +120,16 @@ interface ClosingPorts extends SystemQueuePorts {
 export async function closePdfMailbox(
   ports: ClosingPorts,
   { sender, recipient }: { readonly sender: string; readonly recipient: string },
-  password: number,
+  passwordVersion: number,
 ): Promise<void> {
   const { node, models, keys, nowMs } = ports;
   const servers = models.webmail.servers().map(({ name }) => name);
   if (servers.length === 0) return;
-  const mailbox = await keys.pdfMailboxName({ stream: pdfPairStream(sender, recipient), version: password });
+  const mailbox = await keys.pdfMailboxName({
+    stream: pdfPairStream(sender, recipient),
+    version: passwordVersion,
+  });
+  // A PDF's mailbox starts at version 1, so version 2 supersedes it.
   const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
   const record = { v: 1, mailbox, publicKey: generateUnusableKey(), language: 'en', ...closed } as const;
   await queueMailboxRecord(ports, { address: ERASED_ADDRESS }, record, { servers, node, nowMs: nowMs() });

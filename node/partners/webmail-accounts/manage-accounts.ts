@@ -3,7 +3,7 @@
  * (node/mail/protect/webmail) then updates the webmail servers, even those that are currently unreachable, and notifies
  * the user. If an address has several accounts, each change applies to all of them.
  *
- * `address` is canonical, and `by.reason` is not empty. All functions reject with the errors of the event log and of
+ * `address` is canonical, and `meta.reason` is not empty. All functions reject with the errors of the event log and of
  * `keys`.
  */
 
@@ -25,7 +25,7 @@ import {
   type AccountPorts,
   loadAccounts,
   metaForAccount,
-  type PasswordForm,
+  type PasswordFormat,
   resetPassword,
 } from './new-password.ts';
 
@@ -95,7 +95,7 @@ export function listAccounts(models: OwnerModels, accounts: Iterable<WebmailAcco
 export function resetAccount(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordForm,
+  form: PasswordFormat,
   meta: CommandMeta,
   sender = '',
 ): Promise<ShownPassword> {
@@ -106,7 +106,7 @@ export function resetAccount(
 export function reopenAccount(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordForm,
+  form: PasswordFormat,
   meta: CommandMeta,
 ): Promise<ShownPassword> {
   return issuePassword(ports, address, form, { reopen: true, sender: '' }, meta);
@@ -173,7 +173,7 @@ async function applyToAccounts(
 async function issuePassword(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordForm,
+  form: PasswordFormat,
   { reopen, sender }: { readonly reopen: boolean; readonly sender: string },
   meta: CommandMeta,
 ): Promise<ShownPassword> {
@@ -191,7 +191,7 @@ function toRow(account: WebmailAccount, current: WebmailAccount): WebmailAccount
     address,
     suffix: account.suffix,
     isSuperseded: account.status === 'open' && account !== current,
-    state: accountState(account),
+    state: toAccountState(account),
     ...(!hasPassword(account) && { isCodeOnly: true }),
     openedAtMs: openedAt,
     passwordAtMs: chosenAt ?? passwordAt,
@@ -202,7 +202,7 @@ function toRow(account: WebmailAccount, current: WebmailAccount): WebmailAccount
   };
 }
 
-function accountState(account: WebmailAccount): WebmailAccountState {
+function toAccountState(account: WebmailAccount): WebmailAccountState {
   const { status, invitedUntil, chosenAt } = account;
   if (status !== 'open') return 'closed';
   if (invitedUntil !== null) return 'invited';

@@ -38,13 +38,13 @@ export interface AccountPorts {
   readonly keys: Pick<KeysPort, 'openWebmailAccount' | 'resetWebmailPassword'>;
 }
 
-export type PasswordForm = Pick<PdfPolicy, 'form' | 'bits'> & { readonly isShort?: boolean };
+export type PasswordFormat = Pick<PdfPolicy, 'form' | 'bits'> & { readonly isShort?: boolean };
 
 /** Returns the open account, or opens a new one. Rejects with the event log's errors. */
 export function openAccount(
   { ledger, keys }: AccountPorts,
   { address, suffix }: Pick<WebmailAccount, 'address' | 'suffix'>,
-  { form, bits, isShort = false }: PasswordForm,
+  { form, bits, isShort = false }: PasswordFormat,
   firstMessage: {
     readonly spoolId: string;
     readonly sender: string;
@@ -58,7 +58,7 @@ export function openAccount(
     ledger,
     stream,
     metaForAccount(meta, { suffix }),
-    'again',
+    'repeatable',
     async (account, version) => {
       if (account.status === 'open') return null;
       const eventRef = { stream, version, kind: ACCOUNT_OPENED };
@@ -100,7 +100,7 @@ interface ResetOptions {
 export async function resetPassword(
   ports: AccountPorts,
   address: string,
-  form: PasswordForm,
+  form: PasswordFormat,
   options: ResetOptions,
   meta: CommandMeta,
 ): Promise<ResetPasswordResult> {
@@ -110,49 +110,62 @@ export async function resetPassword(
     accounts.filter((account) => sender === '' || isAccountFor(ports.models, account, sender)),
   );
   // The reset makes them all equally trustworthy, so this one is then preferred.
-  const main = currentAccounts.find(({ isSuperseded }) => !isSuperseded) ?? currentAccounts[0];
-  if (!main) return { kind: 'refused', refusal: 'unknown' };
-  const stream = accountStream(main);
-  const result = await resetOne(ports, stream, form, options, metaForAccount(meta, main));
+  const primary = currentAccounts.find(({ isSuperseded }) => !isSuperseded) ?? currentAccounts[0];
+  if (!primary) return { kind: 'refused', refusal: 'unknown' };
+  const stream = accountStream(primary);
+  const result = await resetAccountPassword(ports, stream, form, options, metaForAccount(meta, primary));
   if (result.kind === 'refused') return result;
   const sameAs = { stream, version: result.account.password };
-  for (const other of currentAccounts.filter((account) => account !== main))
-    await resetOne(ports, accountStream(other), form, options, metaForAccount(meta, other), sameAs);
+  for (const other of currentAccounts.filter((account) => account !== primary))
+    await resetAccountPassword(
+      ports,
+      accountStream(other),
+      form,
+      options,
+      metaForAccount(meta, other),
+      sameAs,
+    );
   return result;
 }
 
-async function resetOne(
+async function resetAccountPassword(
   { ledger, keys }: AccountPorts,
   stream: string,
-  { form, bits, isShort = false }: PasswordForm,
+  { form, bits, isShort = false }: PasswordFormat,
   { reopen, ...rest }: ResetOptions,
   meta: CommandMeta,
   sameAs?: { readonly stream: string; readonly version: number },
 ): Promise<ResetPasswordResult> {
   let refusal: 'unknown' | 'already-open' | null = null;
-  const account = await appendCommands(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
-    if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
-    else if (status === 'open' && reopen) refusal = 'already-open';
-    if (refusal !== null) return null;
-    // The reopening event comes first.
-    const eventRef = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
-    const created = await keys.resetWebmailPassword({
-      stream,
-      opened,
-      form,
-      bits,
-      isShort,
-      eventRef,
-      ...(sameAs && { sameAs }),
-    });
-    return {
-      type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
-      ...rest,
-      lock: created.lock,
-      password: toRecordedSecret(created.password),
-      at: meta.atMs,
-    };
-  });
+  const account = await appendCommands(
+    ledger,
+    stream,
+    meta,
+    'once',
+    async ({ status, opened }, nextVersion) => {
+      if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
+      else if (status === 'open' && reopen) refusal = 'already-open';
+      if (refusal !== null) return null;
+      // The reopening event comes first.
+      const eventRef = { stream, version: reopen ? nextVersion + 1 : nextVersion, kind: PASSWORD_RESET };
+      const created = await keys.resetWebmailPassword({
+        stream,
+        opened,
+        form,
+        bits,
+        isShort,
+        eventRef,
+        ...(sameAs && { sameAs }),
+      });
+      return {
+        type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
+        ...rest,
+        lock: created.lock,
+        password: toRecordedSecret(created.password),
+        at: meta.atMs,
+      };
+    },
+  );
   return refusal === null ? { kind: 'done', account } : { kind: 'refused', refusal };
 }
 
@@ -175,13 +188,13 @@ export const metaForAccount = (meta: CommandMeta, { suffix }: Pick<WebmailAccoun
 
 /**
  * Appends commands until `buildCommand` returns null for the latest state, or a `once` request has been recorded, and
- * returns that state. An `again` request can open another account if the first was closed in the meantime.
+ * returns that state. A `repeatable` request can open another account if the first has since been closed.
  */
 async function appendCommands(
   ledger: AccountPorts['ledger'],
   stream: string,
   meta: CommandMeta,
-  repeat: 'once' | 'again',
+  repeat: 'once' | 'repeatable',
   buildCommand: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
 ): Promise<WebmailAccount> {
   for (let attempt = 0; ; attempt++) {

@@ -35,7 +35,7 @@ export const loadMessageStatus = (
   item: string,
 ): Promise<MessageStatus> => loadState(ledger, messageStatusDecider, messageStatusStream(item));
 
-/** A message cannot be kept in a mailbox for longer than the policy says, or than it was meant to be. */
+/** The latest allowed expiry: the end of the policy's retention period, or the original expiry if that is later. */
 export const latestExpiry = (
   { models }: Pick<RecallPorts, 'models'>,
   sentAtMs: number,
@@ -66,8 +66,8 @@ export async function changeAccess(
   const statuses: MessageStatus[] = [];
   for (const copy of copies) {
     const others = copies.filter((other) => other !== copy).map(({ item }) => item);
-    const facts = { ...requester, ...(part && { part }), ...(others.length > 0 && { others }) };
-    const status = await changeCopy(ports, copy, change, facts, metaForStep(meta, copy.item));
+    const details = { ...requester, ...(part && { part }), ...(others.length > 0 && { others }) };
+    const status = await changeCopy(ports, copy, change, details, metaForStep(meta, copy.item));
     if (status) statuses.push(status);
   }
   return statuses.length === 0 ? 'none' : (combinedResult(statuses, change.action) ?? 'asked');
@@ -87,19 +87,19 @@ async function changeCopy(
   if (target === undefined || servers.length === 0) return null;
   const previous = await loadMessageStatus({ ledger }, item);
   if (getFinalResult(previous)) return previous;
-  const facts = { recipient: addressKey(address), ...requester, servers };
+  const details = { recipient: addressKey(address), ...requester, servers };
   // Later than the previous expiry, even if that came from a gateway whose clock is ahead.
   const at = change.action === 'expire' ? Math.max(meta.atMs, (previous.expire?.at ?? 0) + 1) : meta.atMs;
   const result = await execute(
     ledger,
     messageStatusDecider,
     messageStatusStream(item),
-    toStatusCommand(change, facts, at),
+    toStatusCommand(change, details, at),
     meta,
   );
   const status = result.kind === 'done' ? result.state : previous;
   const request = status[change.action];
-  if (request?.end !== null) return status;
+  if (request?.outcome !== null) return status;
   const options = { servers: request.servers, node, nowMs: meta.atMs };
   if (change.action === 'recall' && accounts.some(({ name }) => name === target)) {
     // Webmail servers of every version understand this form. Any account may hold the message, or be about to receive it.
@@ -124,7 +124,7 @@ async function changeCopy(
   return status;
 }
 
-function toStatusCommand(change: AccessChange, facts: RequestDetails, at: number): MessageStatusCommand {
-  if (change.action === 'expire') return { type: 'SetExpiry', ...facts, untilMs: change.untilMs, at };
-  return { type: change.action === 'recall' ? 'TakeLetterBack' : 'WithdrawAccess', ...facts, at };
+function toStatusCommand(change: AccessChange, details: RequestDetails, at: number): MessageStatusCommand {
+  if (change.action === 'expire') return { type: 'SetExpiry', ...details, untilMs: change.untilMs, at };
+  return { type: change.action === 'recall' ? 'RecallMessage' : 'WithdrawAccess', ...details, at };
 }

@@ -33,7 +33,7 @@ export interface RecallScope {
   readonly copies: readonly ListedCopy[] | null;
 }
 
-interface Offer extends RecallScope {
+interface RecallOfferInput extends RecallScope {
   /** The addressee of the notice. */
   readonly to: string;
   readonly subject: string;
@@ -45,7 +45,7 @@ interface Offer extends RecallScope {
 
 export async function createRecallOffer(
   keys: Pick<KeysPort, 'mac' | 'sealToken'>,
-  { spoolId, copies, to, subject, gateway, webmailUrl }: Offer,
+  { spoolId, copies, to, subject, gateway, webmailUrl }: RecallOfferInput,
 ): Promise<{ readonly reference: string; readonly links: RecallLinks | null }> {
   const entries = copies?.map(
     ({ item, mailbox }) => `${item.split('.').at(-1)}-${mailbox.slice(0, MAILBOX_CHARS)}`,
@@ -57,7 +57,7 @@ export async function createRecallOffer(
     subject.length > SUBJECT_CHARS_MAX ? `${subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed()}…` : subject;
   const data = Buffer.from(JSON.stringify([spoolId, to, shortSubject]));
   const token = await keys.sealToken({ purpose: 'recall-page', data });
-  const mailto = (word: string): string => `mailto:${gateway}?subject=${word}%20${reference}`;
+  const mailto = (command: string): string => `mailto:${gateway}?subject=${command}%20${reference}`;
   const page = `${webmailUrl.replace(/\/+$/, '')}/recall/${token}`;
   return { reference, links: { page, recall: mailto('Recall'), withdraw: mailto('Withdraw') } };
 }

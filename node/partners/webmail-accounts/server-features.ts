@@ -2,7 +2,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { PasswordForm } from './new-password.ts';
+import type { PasswordFormat } from './new-password.ts';
 
 interface Ports {
   readonly layout: Pick<Layout, 'webmailState'>;
@@ -16,8 +16,8 @@ export function serversSupportSignInMethods({ layout, models }: Ports): boolean 
   return models.webmail.hasServers() && models.webmail.servers().every(({ name }) => isCurrent(name));
 }
 
-/** The form of a password that someone passes on to the recipient. */
-export function currentPasswordForm(ports: Ports): PasswordForm {
+/** The format of a generated password that is passed on to the recipient. */
+export function currentPasswordFormat(ports: Ports): PasswordFormat {
   const { pdf, webmail } = ports.models;
   const { form, bits } = pdf.policy;
   return { form, bits, isShort: webmail.policy.shortPasswords && serversSupportSignInMethods(ports) };

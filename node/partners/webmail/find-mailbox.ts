@@ -14,7 +14,7 @@ import {
 import type { MailboxStore } from './store/mailbox-store.ts';
 import { getSecondFactor } from './store/owner-row.ts';
 
-type Store = Pick<MailboxStore, 'findMailboxes' | 'items' | 'item' | 'openPerAddressMax'>;
+type Store = Pick<MailboxStore, 'findMailboxes' | 'listItems' | 'getItem' | 'openPerAddressMax'>;
 
 /** Longer than reading a large mailbox takes, so that the time does not reveal whether there is one. */
 const UNIFORM_LOOKUP_MS = 200;
@@ -31,26 +31,29 @@ const mailboxName = ({ record }: MailboxRow): string => record.mailbox;
 export async function orderMailboxesForSignIn(
   store: Store,
   digest: string,
-  linked: string,
+  linkedItem: string,
 ): Promise<(string | null)[]> {
   const names = (await store.findMailboxes(digest)).filter(isOpen).map(mailboxName);
   const padding = Array<null>(Math.max(0, store.openPerAddressMax - names.length)).fill(null);
   if (names.length < 2) return [...names, ...padding];
   const ranked = await Promise.all(
     names.map(async (name) => {
-      const messages = (await store.items(name)).filter((item) => item.name.startsWith('m.'));
-      const newest = (items: typeof messages): number =>
+      const messages = (await store.listItems(name)).filter((item) => item.name.startsWith('m.'));
+      const newestTimestamp = (items: typeof messages): number =>
         items.reduce((at, { atMs }) => Math.max(at, atMs), 0);
-      const isLinked = messages.some((item) => item.name === linked);
+      const isLinked = messages.some((item) => item.name === linkedItem);
       return {
         name,
-        link: Number(isLinked),
-        unread: newest(messages.filter(isUnread)),
-        any: newest(messages),
+        linkRank: Number(isLinked),
+        newestUnreadAtMs: newestTimestamp(messages.filter(isUnread)),
+        newestAtMs: newestTimestamp(messages),
       };
     }),
   );
-  ranked.sort((a, b) => b.link - a.link || b.unread - a.unread || b.any - a.any);
+  ranked.sort(
+    (a, b) =>
+      b.linkRank - a.linkRank || b.newestUnreadAtMs - a.newestUnreadAtMs || b.newestAtMs - a.newestAtMs,
+  );
   return [...ranked.map(({ name }) => name), ...padding];
 }
 
@@ -59,14 +62,14 @@ export async function orderMailboxesForSignIn(
  * With two-factor authentication, a sign-in starts with the password, so there is none.
  */
 export async function findCodeMessage(
-  store: Pick<Store, 'findMailboxes' | 'items'>,
+  store: Pick<Store, 'findMailboxes' | 'listItems'>,
   digest: string,
 ): Promise<CodeMessage | null> {
   const uniformTime = sleep(UNIFORM_LOOKUP_MS);
   const candidates: { readonly row: ItemRow; readonly message: CodeMessage }[] = [];
   for (const mailbox of await store.findMailboxes(digest)) {
     if (!isOpen(mailbox) || getSecondFactor(mailbox.owner, mailbox.record.publicKey) !== null) continue;
-    for (const row of await store.items(mailboxName(mailbox))) {
+    for (const row of await store.listItems(mailboxName(mailbox))) {
       const card = row.link?.card;
       const isAvailable =
         row.goneAtMs === undefined && removalReason(row) === null && isReadableBy(mailbox, row);
@@ -81,13 +84,13 @@ export async function findCodeMessage(
 
 /** The other open mailbox of the same address that has this message, or null if there is none or `mailbox` has it. */
 export async function findOtherMailboxWithItem(
-  store: Pick<Store, 'findMailboxes' | 'item'>,
+  store: Pick<Store, 'findMailboxes' | 'getItem'>,
   mailbox: string,
   item: string,
 ): Promise<string | null> {
   // The tombstone of an early recall has no size.
   const hasItem = async (name: string): Promise<boolean> =>
-    Boolean((await store.item(name, item))?.sizeBytes);
+    Boolean((await store.getItem(name, item))?.sizeBytes);
   if (await hasItem(mailbox)) return null;
   for (const name of (await store.findMailboxes(mailbox)).filter(isOpen).map(mailboxName))
     if (await hasItem(name)) return name;

@@ -14,7 +14,7 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { getVirtualListeners } from '#node/platform/service-address/service-listeners.ts';
 import type { FrontEndCalls, FrontEndPort } from './front-end/front-end-calls.ts';
-import { type VisitorCalls, visitorFolders } from './visitors/visitor-inbox.ts';
+import { type VisitorCalls, visitorFoldersPath } from './visitors/visitor-inbox.ts';
 
 const PROGRAM = fileURLToPath(new URL('./front-end/front-end-process.ts', import.meta.url));
 const RESTART_DELAY_MS = 1_000;
@@ -45,11 +45,11 @@ export async function superviseFrontEnd(
     args: [],
     execArgv: permissionArguments(settings, {
       ...sockets,
-      folders: [visitorFolders(layout)],
+      folders: [visitorFoldersPath(layout)],
       mustExist: [layout.webmailSessions],
     }),
   });
-  const sync = createSyncHandler([visitorFolders(layout)]);
+  const sync = createSyncHandler([visitorFoldersPath(layout)]);
   const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
   const env = {
     ...emptyEnv,
@@ -67,8 +67,8 @@ export async function superviseFrontEnd(
   /** Rejects if the port cannot be opened. */
   function spawn(): Promise<void> {
     const opened = Promise.withResolvers<void>();
-    const cannotOpen = (fault: object): void =>
-      opened.reject(Object.assign(new Error('cannot open the port'), fault));
+    const reportListenError = (details: object): void =>
+      opened.reject(Object.assign(new Error('cannot open the port'), details));
     const worker = cluster.fork(env);
     current = worker;
     startedAtMs = performance.now();
@@ -84,17 +84,17 @@ export async function superviseFrontEnd(
         idleSinceMs = performance.now();
         return call(params);
       };
-    const { begin, session, shared, branding } = calls;
+    const { beginSession, session, getSharedSettings, branding } = calls;
     const tracked = {
-      begin: trackUse(begin),
+      beginSession: trackUse(beginSession),
       session: trackUse(session),
-      shared: trackUse(shared),
+      getSharedSettings: trackUse(getSharedSettings),
       branding: trackUse(branding),
     };
-    const start = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings) });
+    const getConfig = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings) });
     serveChild<FrontEndPort>(
       worker.process,
-      { ...calls, ...tracked, start, cannotOpen, sync },
+      { ...calls, ...tracked, start: getConfig, reportListenError, sync },
       (error, method) => log.error({ method, error: error.message }, 'call from the front end failed'),
     );
     worker.once('exit', (code) => {

@@ -9,28 +9,28 @@ import { expiredUnreadNote } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
 import type { Session, SessionDeps } from './session-state.ts';
 import { isAccessibleWith, isUnread, removalReason } from './store/mailbox-rows.ts';
-import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
+import { EMPTY_OWNER_ROW, mergeOwnerRows, type OwnerRow } from './store/owner-row.ts';
 
 /** A timestamp after `previousMs`, so the latest change wins even if another server's clock was ahead. */
 const timestampAfter = (previousMs = 0): number => Math.max(Date.now(), previousMs + 1);
 
 export function createMailboxCalls(
-  { store, failedSignIns, writeNote, receiver, isGatewayConnected, relay }: SessionDeps,
+  { store, failedSignIns, writeNote, createComposeCalls, isGatewayConnected, relay }: SessionDeps,
   session: Session,
   sessions: ReadonlyMap<string, Session>,
-  submittingSession: Parameters<SessionDeps['receiver']>[0],
+  submittingSession: Parameters<SessionDeps['createComposeCalls']>[0],
 ): SessionCalls {
-  const { id: sessionId, mailbox, account, ownCounter, network } = session;
+  const { id: sessionId, mailbox, account, mailboxCounterKey, network } = session;
 
   async function updateOwner(change: Partial<OwnerRow>): Promise<void> {
-    const row = await store.mailbox(mailbox);
+    const row = await store.getMailbox(mailbox);
     if (!row) return;
-    const owner = mergeOwnerRows(row.owner, { ...NO_OWNER_ROW, ...change });
+    const owner = mergeOwnerRows(row.owner, { ...EMPTY_OWNER_ROW, ...change });
     await store.mergeMailbox({ ...row, owner });
   }
 
   async function endSession({ id }: { readonly id: string }): Promise<void> {
-    const signInRow = (await store.mailbox(mailbox))?.owner?.signIns.find((signIn) => signIn.id === id);
+    const signInRow = (await store.getMailbox(mailbox))?.owner?.signIns.find((signIn) => signIn.id === id);
     if (signInRow) await updateOwner({ signIns: [{ ...signInRow, endedAtMs: Date.now() }] });
     const local = sessions.get(id);
     if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
@@ -49,26 +49,26 @@ export function createMailboxCalls(
     if (!session.methods.includes('password')) throw new Error('this call needs a sign-in by password');
   }
 
-  const composeCalls = receiver(submittingSession);
+  const composeCalls = createComposeCalls(submittingSession);
 
   return {
     endSession,
     relay,
     // The session cannot use the metadata sealed to the gateways, which is half of each row.
-    items: async () =>
-      (await store.items(mailbox))
+    listItems: async () =>
+      (await store.listItems(mailbox))
         .filter((row) => isAccessibleWith(row, session.methods))
         .map(({ about: _, link: __, ...row }) => row),
-    async locked({ name }) {
-      const namedItem = name === undefined ? undefined : await store.item(mailbox, name);
+    async listLocked({ name }) {
+      const namedItem = name === undefined ? undefined : await store.getItem(mailbox, name);
       if (namedItem === null || (namedItem && isAccessibleWith(namedItem, session.methods))) return [];
-      return (await store.items(mailbox))
+      return (await store.listItems(mailbox))
         .filter((row) => row.name.startsWith('m.') && !isAccessibleWith(row, session.methods))
         .filter((row) => name === undefined || row.name === name)
         .sort((a, b) => b.atMs - a.atMs)
         .map((row) => ({ name: row.name, signIn: row.signIn ?? DEFAULT_SIGN_IN, token: row.link?.token }));
     },
-    proved({ methods }) {
+    setVerifiedMethods({ methods }) {
       session.methods = methods;
     },
     ...composeCalls,
@@ -76,90 +76,92 @@ export function createMailboxCalls(
       requirePassword();
       return composeCalls.sendKey(params);
     },
-    async mark({ name, what }) {
+    async setFlag({ name, flag }) {
       const atMs = Date.now();
-      const ofPdf = (await store.mailbox(mailbox))?.record.ofPdf === true;
-      const existing = await store.item(mailbox, name);
+      const isPdfMailbox = (await store.getMailbox(mailbox))?.record.ofPdf === true;
+      const existing = await store.getItem(mailbox, name);
       if (!existing || !isAccessibleWith(existing, session.methods)) return false;
-      let fault: unknown = null;
+      let noteError: unknown = null;
       const item = await store.updateItem(mailbox, name, (current) => {
-        if (current[`${what}AtMs`] !== undefined || removalReason(current) !== null) return current;
+        if (current[`${flag}AtMs`] !== undefined || removalReason(current) !== null) return current;
         const { about } = current;
         // Only the metadata identifies the owner of a PDF mailbox, and older copies have none.
-        const notifies = what !== 'gone' && (!ofPdf || about !== undefined);
+        const shouldNotify = flag !== 'gone' && (!isPdfMailbox || about !== undefined);
         try {
           // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
-          if (notifies) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
+          if (shouldNotify) writeNote({ note: flag, mailbox, item: name, atMs, ...(about && { about }) });
         } catch (error) {
-          fault = error; // Fail only this call; throwing here would break the store.
+          noteError = error; // Fail only this call; throwing here would break the store.
           return current;
         }
-        return { ...current, [`${what}AtMs`]: atMs };
+        return { ...current, [`${flag}AtMs`]: atMs };
       });
-      if (fault !== null) throw fault;
+      if (noteError !== null) throw noteError;
       return item !== null && removalReason(item) === null;
     },
-    async removal({ name }) {
-      const item = await store.item(mailbox, name);
+    async getRemovalReason({ name }) {
+      const item = await store.getItem(mailbox, name);
       return item && removalReason(item);
     },
-    async setNew({ name, is }) {
-      const item = await store.item(mailbox, name);
+    async setUnread({ name, is }) {
+      const item = await store.getItem(mailbox, name);
       if (!item || !isAccessibleWith(item, session.methods)) return;
       const newAgain = { is, atMs: timestampAfter(item.newAgain?.atMs) };
       await store.mergeItem(mailbox, { ...item, newAgain });
     },
-    async choose({ lock }) {
+    async setPassword({ lock }) {
       requirePassword();
-      const atMs = timestampAfter((await store.mailbox(mailbox))?.chosen?.atMs);
+      const atMs = timestampAfter((await store.getMailbox(mailbox))?.chosen?.atMs);
       session.chosenAtMs = atMs;
       await store.setChosenPassword(mailbox, lock, atMs);
-      const passwordVersion = (await store.mailbox(mailbox))?.record.series;
+      const passwordVersion = (await store.getMailbox(mailbox))?.record.series;
       if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
       endOtherSessions();
     },
-    async opened({ about, methods }) {
+    async recordSignIn({ about, methods }) {
       const atMs = Date.now();
       session.methods = methods;
       session.state = 'open';
-      failedSignIns.succeeded(account, atMs);
-      if (ownCounter) failedSignIns.succeeded(ownCounter, atMs);
+      failedSignIns.recordSuccess(account, atMs);
+      if (mailboxCounterKey) failedSignIns.recordSuccess(mailboxCounterKey, atMs);
       await updateOwner({ signIns: [{ id: sessionId, server: store.id, atMs, about, endedAtMs: null }] });
-      const row = await store.mailbox(mailbox);
+      const row = await store.getMailbox(mailbox);
       // Repeat the note: if a crash had lost it, the gateways would expire the invitation and close the account.
       if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
     },
-    wrongCode() {
-      failedSignIns.count(account, network, Date.now());
-      if (ownCounter) failedSignIns.count(ownCounter, ownCounter, Date.now());
+    recordWrongCode() {
+      failedSignIns.recordFailure(account, network, Date.now());
+      if (mailboxCounterKey) failedSignIns.recordFailure(mailboxCounterKey, mailboxCounterKey, Date.now());
     },
-    mailCode({ code, language }) {
+    emailCode({ code, language }) {
       writeNote({ note: 'code', mailbox, code, language, atMs: Date.now() });
       return isGatewayConnected();
     },
-    async keepSecond({ sealed }) {
+    async saveSecondFactor({ sealed }) {
       // A second factor is used up before the session opens.
       if (session.state === 'open') requirePassword();
-      const { record, owner } = (await store.mailbox(mailbox)) ?? {};
+      const { record, owner } = (await store.getMailbox(mailbox)) ?? {};
       const atMs = timestampAfter(owner?.second?.atMs);
-      const { afterRemoval } = session;
-      await updateOwner({ second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval } });
+      const { twoFactorRemovalVersion } = session;
+      await updateOwner({
+        second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval: twoFactorRemovalVersion },
+      });
     },
-    async signIns() {
-      const rows = (await store.mailbox(mailbox))?.owner?.signIns ?? [];
+    async listSignIns() {
+      const rows = (await store.getMailbox(mailbox))?.owner?.signIns ?? [];
       const isOpen = ({ id, server, endedAtMs, atMs }: (typeof rows)[number]): boolean =>
         endedAtMs === null && (server === store.id ? sessions.has(id) : Date.now() - atMs < SESSION_MS_MAX);
       return rows.map((row): ListedSignIn => ({ ...row, isOpen: isOpen(row) }));
     },
     async closeAccount() {
       requirePassword();
-      const row = await store.mailbox(mailbox);
+      const row = await store.getMailbox(mailbox);
       if (!row) return;
       const atMs = Date.now();
       // Write the note first, since it could not be repeated once the account is closed.
       writeNote({ note: 'closed', mailbox, atMs });
       await updateOwner({ closedSeries: row.record.series, signIns: [] });
-      for (const item of await store.items(mailbox)) {
+      for (const item of await store.listItems(mailbox)) {
         if (isUnread(item)) writeNote(expiredUnreadNote(mailbox, item, atMs));
         await store.mergeItem(mailbox, { ...item, goneAtMs: atMs });
       }

@@ -2,8 +2,8 @@
  * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
  * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
  * owner closed the mailbox are deleted too, because nobody can read them. A note is an event reported to the gateways
- * (protocol/notes.ts). A row's legacy names `waitingToldAtMs` and `endingToldAtMs` record when its announcement and its expiry
- * warning were requested.
+ * (protocol/notes.ts). A row records when its announcement and its expiry warning were requested,
+ * in `waitingToldAtMs` and `endingToldAtMs` (legacy names).
  *
  * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept
  * in memory; all rows are read once a day to find the next ones. A note is written before its row is updated, so after a crash it is
@@ -34,21 +34,21 @@ const WARNING_WINDOW_MS = 3 * DAY_MS;
 /** Messages due later than this are not kept in memory. No announcement is delayed this long. */
 const LOOKAHEAD_MS = 2 * DAY_MS;
 /** By then, a server that was offline has reported whether the message was read there. */
-const RECALL_MS = DAY_MS;
+const RECALLED_RETENTION_MS = DAY_MS;
 /**
  * How long messages stay in a mailbox that its owner has closed. By then the other server has replicated its rows, or a
  * new password.
  */
-const CLOSED_MS = 600_000;
+const CLOSED_RETENTION_MS = 600_000;
 
 interface TrackedMessage {
   readonly mailbox: string;
   readonly dueAtMs: number;
   /** When this server first saw it. */
-  readonly cameAtMs: number;
+  readonly arrivedAtMs: number;
 }
 
-type Store = Pick<MailboxStore, 'changes' | 'mailbox' | 'items' | 'item' | 'mergeItem'>;
+type Store = Pick<MailboxStore, 'listChanges' | 'getMailbox' | 'listItems' | 'getItem' | 'mergeItem'>;
 
 export interface MessageTimers {
   /** Runs the actions that are due. */
@@ -58,33 +58,33 @@ export interface MessageTimers {
 export function createMessageTimers(store: Store, writeNote: WriteNote): MessageTimers {
   const messages = new Map<string, TrackedMessage>();
   /** The mailboxes that their owners have closed, and when this server learnt of it. */
-  const closed = new Map<string, number>();
+  const closedAtByMailbox = new Map<string, number>();
   let lastChange = 0;
   /** Everything that is due before this time is in `messages`. */
   let horizonMs = Number.NEGATIVE_INFINITY;
-  let nextMs = NEVER;
+  let nextDueAtMs = NEVER;
 
-  const deletionTime = (mailbox: string, cameAtMs: number): number =>
-    Math.max(closed.get(mailbox) ?? NEVER, cameAtMs) + CLOSED_MS;
+  const deletionTime = (mailbox: string, arrivedAtMs: number): number =>
+    Math.max(closedAtByMailbox.get(mailbox) ?? NEVER, arrivedAtMs) + CLOSED_RETENTION_MS;
 
   function track(mailbox: string, row: ItemRow, nowMs: number): void {
     const key = `item/${mailbox}/${row.name}`;
-    const cameAtMs = messages.get(key)?.cameAtMs ?? nowMs;
+    const arrivedAtMs = messages.get(key)?.arrivedAtMs ?? nowMs;
     const dueAtMs =
-      row.goneAtMs === undefined ? Math.min(nextDueTime(row), deletionTime(mailbox, cameAtMs)) : NEVER;
+      row.goneAtMs === undefined ? Math.min(nextDueTime(row), deletionTime(mailbox, arrivedAtMs)) : NEVER;
     if (dueAtMs > horizonMs) messages.delete(key);
     else {
-      messages.set(key, { mailbox, dueAtMs, cameAtMs });
-      nextMs = Math.min(nextMs, dueAtMs);
+      messages.set(key, { mailbox, dueAtMs, arrivedAtMs });
+      nextDueAtMs = Math.min(nextDueAtMs, dueAtMs);
     }
   }
 
   async function trackMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
     const isClosed = isClosedByOwner(row);
-    if (isClosed === closed.has(mailbox)) return;
-    if (isClosed) closed.set(mailbox, nowMs);
-    else closed.delete(mailbox);
-    for (const item of await store.items(mailbox)) track(mailbox, item, nowMs);
+    if (isClosed === closedAtByMailbox.has(mailbox)) return;
+    if (isClosed) closedAtByMailbox.set(mailbox, nowMs);
+    else closedAtByMailbox.delete(mailbox);
+    for (const item of await store.listItems(mailbox)) track(mailbox, item, nowMs);
   }
 
   async function readChanges(nowMs: number): Promise<void> {
@@ -93,7 +93,7 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
       horizonMs = nowMs + LOOKAHEAD_MS;
     }
     for (;;) {
-      const changes = await store.changes(lastChange, CHANGES_MAX);
+      const changes = await store.listChanges(lastChange, CHANGES_MAX);
       for (const { key, row } of changes) {
         const [kind, mailbox = ''] = key.split('/');
         if (kind === 'item') track(mailbox, row as ItemRow, nowMs);
@@ -105,12 +105,12 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
   }
 
   async function runDueActions(mailbox: string, nowMs: number): Promise<void> {
-    const row = await store.mailbox(mailbox);
+    const row = await store.getMailbox(mailbox);
     // The reader of a PDF gets no reminders. Only the metadata identifies the mailbox's owner.
     const notify: WriteNote = (note) => {
       if (!row?.record.ofPdf || (note.note === 'ended' && note.about !== undefined)) writeNote(note);
     };
-    const rows = await store.items(mailbox);
+    const rows = await store.listItems(mailbox);
     const updateRows = async (targets: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> => {
       for (const row of targets) await store.mergeItem(mailbox, { ...row, ...timestamps });
     };
@@ -121,7 +121,7 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
       ...(about && { about }),
     });
     const arrivalTime = ({ name }: ItemRow): number =>
-      messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
+      messages.get(`item/${mailbox}/${name}`)?.arrivedAtMs ?? nowMs;
     const expired = rows.filter(
       (row) => expiryTime(row) <= nowMs || deletionTime(mailbox, arrivalTime(row)) <= nowMs,
     );
@@ -147,9 +147,9 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
     }
   }
 
-  /** Recalled messages are not listed by `items`, so they are expired separately. */
+  /** Recalled messages are not returned by `listItems`, so they are expired separately. */
   async function expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
-    const row = await store.item(mailbox, key.split('/').slice(2).join('/'));
+    const row = await store.getItem(mailbox, key.split('/').slice(2).join('/'));
     if (row && isRecalled(row) && row.goneAtMs === undefined && nextDueTime(row) <= nowMs)
       await store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
   }
@@ -157,7 +157,7 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
   return {
     async tick(nowMs) {
       await readChanges(nowMs);
-      if (nowMs < nextMs) return;
+      if (nowMs < nextDueAtMs) return;
       const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
       const mailboxes = [...new Set(due.map(([, tracked]) => tracked.mailbox))];
       await runAll([
@@ -169,8 +169,8 @@ export function createMessageTimers(store: Store, writeNote: WriteNote): Message
         ),
       ]);
       await readChanges(nowMs);
-      nextMs = NEVER;
-      for (const { dueAtMs } of messages.values()) nextMs = Math.min(nextMs, dueAtMs);
+      nextDueAtMs = NEVER;
+      for (const { dueAtMs } of messages.values()) nextDueAtMs = Math.min(nextDueAtMs, dueAtMs);
     },
   };
 }
@@ -206,6 +206,6 @@ const warningTime = (row: ItemRow): number =>
 /** When the message's next action is due. */
 function nextDueTime(row: ItemRow): number {
   if (row.goneAtMs !== undefined) return NEVER;
-  if (isRecalled(row)) return Math.min(expiryTime(row), (row.recalledAtMs ?? 0) + RECALL_MS);
+  if (isRecalled(row)) return Math.min(expiryTime(row), (row.recalledAtMs ?? 0) + RECALLED_RETENTION_MS);
   return isUnread(row) ? Math.min(expiryTime(row), announceTime(row), warningTime(row)) : expiryTime(row);
 }

@@ -25,10 +25,10 @@ export const expiredUnreadNote = (mailbox: string, { name, about }: ItemRow, atM
 export function createNoteWriter(
   folder: string,
   outbox: Outbox,
-  shared: () => SharedSettings | null,
+  getSharedSettings: () => SharedSettings | null,
 ): WriteNote {
   return (note) => {
-    const key = shared()?.spoolKey;
+    const key = getSharedSettings()?.spoolKey;
     if (key === undefined) return; // Without a gateway there are no mailboxes.
     const header: NoteHeader = { v: 1, told: note }; // `told` is the note's field in the file format (legacy name).
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).sealAll(header, []));

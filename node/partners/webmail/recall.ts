@@ -8,7 +8,7 @@ import { type ItemRow, isRecalled, mergeItemRows } from './store/mailbox-rows.ts
 import type { MailboxStore } from './store/mailbox-store.ts';
 
 export function createAccessChanger(
-  store: Pick<MailboxStore, 'updateItem' | 'mergeItem' | 'findMailboxes' | 'item'>,
+  store: Pick<MailboxStore, 'updateItem' | 'mergeItem' | 'findMailboxes' | 'getItem'>,
   writeNote: WriteNote,
 ): ChangeAccess {
   return async (request) => {
@@ -59,5 +59,6 @@ function toRecallFinding(row: ItemRow, action: AccessChangeDelivery['change']['a
   const isRead = row.readAtMs !== undefined;
   if (action === 'expire' && (row.goneAtMs !== undefined || isRecalled(row))) return 'gone';
   if (isRead) return 'read';
-  return action === 'expire' || (row.recalledAtMs ?? row.withdrawnAtMs) !== undefined ? 'unread' : 'gone';
+  const wasRevoked = (row.recalledAtMs ?? row.withdrawnAtMs) !== undefined;
+  return action === 'expire' || wasRevoked ? 'unread' : 'gone';
 }

@@ -14,12 +14,12 @@ const DEMO_ADDRESS = process.env.SEALGATE_DEMO_WEBMAIL_ADDRESS ?? LOOPBACK;
 const ANY_PORT = 0;
 
 /** For `sealgate webmail` without a section in demo mode: a server that is reachable only from this machine. */
-export function separateServerSettings({ webmail, tryOut }: Settings): WebmailSettings | undefined {
-  if (webmail || !tryOut) return webmail;
+export function separateServerSettings({ webmail, tryOut: isDemo }: Settings): WebmailSettings | undefined {
+  if (webmail || !isDemo) return webmail;
   return settingsSchema.parse({ webmail: { linkHost: LOOPBACK } }).webmail;
 }
 
-/** A built-in server takes the gateways' connections where `peer` does: on loopback, unless a cluster is configured. */
+/** A built-in server listens for gateways on the cluster's peer address, which is loopback without a cluster. */
 export async function resolveServerSettings(context: ProcessContext): Promise<WebmailSettings | undefined> {
   const { settings } = context;
   const webmail = separateServerSettings(settings);

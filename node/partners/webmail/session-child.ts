@@ -15,7 +15,7 @@ import { serveChild } from '#node/platform/ipc/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import type { SessionCalls, SessionStart, SessionStartCalls } from './session/session-calls.ts';
+import type { SessionCalls, SessionConfig, SessionStartCalls } from './session/session-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
 const READY_TIMEOUT_MS = 15_000;
@@ -27,13 +27,13 @@ export interface SessionChild {
   readonly child: ChildProcess;
   readonly socket: string;
   /** The folder for the partner's uploads. */
-  readonly written: string;
+  readonly uploadFolder: string;
   /**
    * Resolves once the session is listening. `folder` holds the mailbox's sealed files, and `calls` are the calls that
    * it may make from now on.
    */
   begin(
-    start: Omit<SessionStart, 'id' | 'socket' | 'folder' | 'written'>,
+    config: Omit<SessionConfig, 'id' | 'socket' | 'folder' | 'uploadFolder'>,
     folder: string,
     calls: SessionCalls,
   ): Promise<void>;
@@ -60,7 +60,7 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
       [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
     },
   });
-  const startConfig = Promise.withResolvers<SessionStart>();
+  const startConfig = Promise.withResolvers<SessionConfig>();
   const handlers: SessionStartCalls = {
     start: () => startConfig.promise,
     sync: createSyncHandler([uploadFolder]),
@@ -76,12 +76,12 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     id,
     child,
     socket,
-    written: uploadFolder,
-    begin(start, folder, calls) {
+    uploadFolder,
+    begin(config, folder, calls) {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
       symlinkSync(folder, messagesLink);
       Object.assign(handlers, calls);
-      startConfig.resolve({ ...start, id, socket, written: uploadFolder, folder: messagesLink });
+      startConfig.resolve({ ...config, id, socket, uploadFolder, folder: messagesLink });
       return waitUntilReady(child);
     },
   };

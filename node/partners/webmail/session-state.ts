@@ -16,35 +16,35 @@ export interface Session {
   /** The name under which failed sign-ins are counted: the digest of its address, or a separate one for codes. */
   readonly account: string;
   /** If the address has several mailboxes, the name under which this one's failures are counted as well. */
-  readonly ownCounter: string | null;
+  readonly mailboxCounterKey: string | null;
   readonly network: string;
   /** How the front end reaches the session process. */
-  readonly begun: SessionHandle;
+  readonly handle: SessionHandle;
   readonly process: SessionChild['child'];
-  /** The sign-in methods that it has proved. Empty until it is open. */
+  /** The sign-in methods that it has completed. Empty until it is open. */
   methods: readonly SignInMethod[];
   /** The version of the password that opened it. */
-  series: number;
+  passwordVersion: number;
   /** When the partner chose that password, or 0 if the gateway issued it. */
   chosenAtMs: number;
   /** The mailbox record's `secondRemoved` when the session started. */
-  readonly afterRemoval: number;
+  readonly twoFactorRemovalVersion: number;
   /**
-   * `checking`: the password is being verified. `entered`: the browser has a cookie, but a second factor may be
-   * pending. `open`: signed in.
+   * `checking`: the password is being verified. `authenticating`: the browser has a cookie, but a second
+   * factor may be pending. `open`: signed in.
    */
-  state: 'checking' | 'entered' | 'open';
+  state: 'checking' | 'authenticating' | 'open';
   /** Digest of the browser's cookie. */
-  browser: string;
+  cookieDigest: string;
 }
 
 export interface SessionDeps extends RelayCall {
   readonly context: ProcessContext;
   readonly store: MailboxStore;
   readonly failedSignIns: FailedSignIns;
-  readonly shared: () => SharedSettings | null;
+  readonly getSharedSettings: () => SharedSettings | null;
   readonly writeNote: WriteNote;
-  readonly receiver: ReturnType<typeof createSubmissionReceiver>;
+  readonly createComposeCalls: ReturnType<typeof createSubmissionReceiver>;
   /** Whether a gateway has polled recently. */
   readonly isGatewayConnected: () => boolean;
   /** How far this machine's clock is behind the gateways', or 0 if unknown. */

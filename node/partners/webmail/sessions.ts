@@ -42,7 +42,14 @@ const ATTEMPT_MS_MAX = 60_000;
 export interface Sessions
   extends Pick<
     FrontEndCalls,
-    'begin' | 'next' | 'session' | 'isElsewhere' | 'entered' | 'language' | 'link' | 'countRequest'
+    | 'beginSession'
+    | 'tryNextMailbox'
+    | 'session'
+    | 'isInOtherMailbox'
+    | 'completeSignIn'
+    | 'language'
+    | 'link'
+    | 'countRequest'
   > {
   /** Nobody is signed in, or about to be. */
   isIdle(): boolean;
@@ -61,7 +68,7 @@ interface Attempt {
   /** For a code that was requested without a link. */
   readonly codeMessage: CodeMessage | null;
   /** The digest of the browser's current cookie, or empty. */
-  readonly before: string;
+  readonly previousBrowser: string;
   readonly sharedSettings: SharedSettings;
 }
 
@@ -80,7 +87,7 @@ const requestCounter = (digest: string): string => `request-${digest}`;
 const passwordChosenAtMs = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
 
 export function startSessions(deps: SessionDeps): Sessions {
-  const { context, store, failedSignIns, shared, writeNote } = deps;
+  const { context, store, failedSignIns, getSharedSettings, writeNote } = deps;
   const { settings, layout, log } = context;
   const sessions = new Map<string, Session>();
   /** The attempts that have mailboxes left to try, by the id of their latest session. */
@@ -104,10 +111,12 @@ export function startSessions(deps: SessionDeps): Sessions {
   }
 
   const findSession = (browser: string): Session | undefined =>
-    browser === '' ? undefined : [...sessions.values()].find((candidate) => candidate.browser === browser);
+    browser === ''
+      ? undefined
+      : [...sessions.values()].find((candidate) => candidate.cookieDigest === browser);
 
   /** The codes that a browser has entered for this mailbox. They still count once it adds the password. */
-  function codesProved(browser: string, mailbox: string): SignInMethod[] {
+  function listVerifiedCodeMethods(browser: string, mailbox: string): SignInMethod[] {
     const current = findSession(browser);
     return current?.mailbox === mailbox ? current.methods.filter((method) => method !== 'password') : [];
   }
@@ -128,12 +137,12 @@ export function startSessions(deps: SessionDeps): Sessions {
    */
   async function endRevokedSessions(): Promise<void> {
     for (const session of sessions.values()) {
-      const row = await store.mailbox(session.mailbox);
+      const row = await store.getMailbox(session.mailbox);
       if (session.state === 'checking' || !row) continue;
       const isEnded = row.owner?.signIns.some(({ id, endedAtMs }) => id === session.id && endedAtMs !== null);
       const hasChangedCredentials =
-        row.record.series !== session.series ||
-        (row.record.secondRemoved ?? 0) > session.afterRemoval ||
+        row.record.series !== session.passwordVersion ||
+        (row.record.secondRemoved ?? 0) > session.twoFactorRemovalVersion ||
         passwordChosenAtMs(row) > session.chosenAtMs;
       const lacksSecondFactor =
         session.state === 'open' &&
@@ -151,32 +160,32 @@ export function startSessions(deps: SessionDeps): Sessions {
     const { account, network, hasMultiple, sharedSettings } = attempt;
     const [name = null, ...untried] = attempt.mailboxes;
     const mailbox = name ?? account;
-    const ownCounter = hasMultiple && name !== null ? mailboxCounter(name) : null;
-    if (ownCounter) failedSignIns.count(ownCounter, ownCounter, Date.now());
-    const row = name === null ? null : await store.mailbox(name);
-    const { id, child, socket, written, begin } = takePrestarted();
+    const mailboxCounterKey = hasMultiple && name !== null ? mailboxCounter(name) : null;
+    if (mailboxCounterKey) failedSignIns.recordFailure(mailboxCounterKey, mailboxCounterKey, Date.now());
+    const row = name === null ? null : await store.getMailbox(name);
+    const { id, child, socket, uploadFolder, begin } = takePrestarted();
     const key = randomBytes(32).toString('base64url');
     const handle: SessionHandle = { kind: 'begun', id, socket, key };
     const session: Session = {
       id,
       mailbox,
       account,
-      ownCounter,
+      mailboxCounterKey,
       network,
-      begun: handle,
+      handle,
       process: child,
       state: 'checking',
-      browser: '',
-      series: row?.record.series ?? 0,
+      cookieDigest: '',
+      passwordVersion: row?.record.series ?? 0,
       chosenAtMs: passwordChosenAtMs(row),
       methods: [],
-      afterRemoval: row?.record.secondRemoved ?? 0,
+      twoFactorRemovalVersion: row?.record.secondRemoved ?? 0,
     };
     sessions.set(id, session);
     const calls = createMailboxCalls(deps, session, sessions, {
       mailbox,
       network,
-      folder: written,
+      folder: uploadFolder,
       keepDays: sharedSettings.keepDays,
     });
     child.once('exit', () => {
@@ -190,15 +199,15 @@ export function startSessions(deps: SessionDeps): Sessions {
       {
         key,
         mailbox: row && isOpen(row) ? mailbox : '',
-        proved: codesProved(attempt.before, mailbox),
+        verifiedMethods: listVerifiedCodeMethods(attempt.previousBrowser, mailbox),
         lock: row && isOpen(row) ? (row.chosen?.lock ?? row.record.lock) : null,
-        mustChange: row?.chosen === null && !row.record.ofPdf,
-        ofPdf: row?.record.ofPdf === true,
+        mustChangePassword: row?.chosen === null && !row.record.ofPdf,
+        isPdfMailbox: row?.record.ofPdf === true,
         publicKey: row?.record.publicKey ?? '',
-        second: row ? getSecondFactor(row.owner, row.record.publicKey) : null,
+        sealedSecondFactor: row ? getSecondFactor(row.owner, row.record.publicKey) : null,
         codeMessage: attempt.codeMessage,
         shared: sharedSettings,
-        clockLateMs: deps.clockLagMs(),
+        clockLagMs: deps.clockLagMs(),
       },
       store.folderPath(mailbox),
       calls,
@@ -218,8 +227,8 @@ export function startSessions(deps: SessionDeps): Sessions {
   }
 
   return {
-    async begin({ mailbox, network, item, secret, before }) {
-      const sharedSettings = shared();
+    async beginSession({ mailbox, network, item, secret, previousBrowser }) {
+      const sharedSettings = getSharedSettings();
       if (!sharedSettings) return { kind: 'notReady' };
       const codeMessage = secret === 'address-code' ? await findCodeMessage(store, mailbox) : null;
       // Checked before the attempt is counted, so that a busy server locks nobody out.
@@ -231,35 +240,43 @@ export function startSessions(deps: SessionDeps): Sessions {
         : await orderMailboxesForSignIn(store, account, item);
       const openMailboxes = mailboxes.filter((name) => name !== null);
       const hasMultiple = openMailboxes.length > 1;
-      const waitMs = failedSignIns.attempt(
+      const waitMs = failedSignIns.beginAttempt(
         account,
         network,
         Date.now(),
         hasMultiple ? openMailboxes.map(mailboxCounter) : [],
       );
       if (waitMs > 0) return { kind: 'wait', waitMs };
-      return tryMailbox({ account, network, mailboxes, hasMultiple, codeMessage, before, sharedSettings });
+      return tryMailbox({
+        account,
+        network,
+        mailboxes,
+        hasMultiple,
+        codeMessage,
+        previousBrowser,
+        sharedSettings,
+      });
     },
-    async next({ id }) {
+    async tryNextMailbox({ id }) {
       const attempt = unfinished.get(id);
       if (!attempt) return null;
       unfinished.delete(id);
       return (await waitForSlot()) ? tryMailbox(attempt) : { kind: 'busy' };
     },
-    entered({ id, browser, before }) {
+    completeSignIn({ id, browser, previousBrowser }) {
       const session = sessions.get(id);
       unfinished.delete(id);
       if (!session) return;
-      findSession(before)?.process.kill();
-      session.browser = browser;
-      if (session.state === 'checking') session.state = 'entered';
-      // Many patients may share one network, so codes that were used must not count against it.
+      findSession(previousBrowser)?.process.kill();
+      session.cookieDigest = browser;
+      if (session.state === 'checking') session.state = 'authenticating';
+      // Many users may share one network, so codes that were used must not count against it.
       if (session.methods.includes('email'))
-        failedSignIns.succeeded(requestCounter(session.mailbox), Date.now());
+        failedSignIns.recordSuccess(requestCounter(session.mailbox), Date.now());
       const mailboxSessions = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
       for (const { process } of mailboxSessions.slice(0, -PER_MAILBOX_MAX)) process.kill();
     },
-    async isElsewhere({ id, item }) {
+    async isInOtherMailbox({ id, item }) {
       const { mailbox } = sessions.get(id) ?? {};
       return mailbox !== undefined && (await findOtherMailboxWithItem(store, mailbox, item)) !== null;
     },
@@ -267,10 +284,10 @@ export function startSessions(deps: SessionDeps): Sessions {
       const { mailbox } = sessions.get(id) ?? {};
       if (mailbox) writeNote({ note: 'language', mailbox, language, atMs: Date.now() });
     },
-    session: ({ browser }) => findSession(browser)?.begun ?? null,
+    session: ({ browser }) => findSession(browser)?.handle ?? null,
     link: ({ digest, browser }) => findLinkTarget(store, digest, findSession(browser)),
     async countRequest({ mailbox, network }) {
-      const waitMs = failedSignIns.attempt(requestCounter(mailbox), requestCounter(network), Date.now());
+      const waitMs = failedSignIns.beginAttempt(requestCounter(mailbox), requestCounter(network), Date.now());
       return { waitMs, codeMessage: waitMs > 0 ? null : await findCodeMessage(store, mailbox) };
     },
     isIdle: () => sessions.size === 0,
@@ -293,11 +310,11 @@ async function findLinkTarget(
   session: Session | undefined,
 ): Promise<LinkTarget | null> {
   const linked = await store.findByLink(digest);
-  const owner = linked && (await store.mailbox(linked.mailbox));
-  if (!linked || !owner) return null;
+  const mailboxRow = linked && (await store.getMailbox(linked.mailbox));
+  if (!linked || !mailboxRow) return null;
   const { mailbox, row } = linked;
-  const { record, chosen } = owner;
-  const hasAccount = isOpen(owner) && isReadableBy(owner, row);
+  const { record, chosen } = mailboxRow;
+  const hasAccount = isOpen(mailboxRow) && isReadableBy(mailboxRow, row);
   const sessionRelation = (): LinkTarget['session'] => {
     if (session?.state !== 'open') return 'none';
     if (session.mailbox !== mailbox) return 'other';
@@ -308,7 +325,7 @@ async function findLinkTarget(
     card: hasAccount ? (row.link?.card ?? null) : null,
     isGone: row.goneAtMs !== undefined || removalReason(row) !== null,
     removal: removalReason(row),
-    hasTwoFactor: getSecondFactor(owner.owner, record.publicKey) !== null,
+    hasTwoFactor: getSecondFactor(mailboxRow.owner, record.publicKey) !== null,
     issuedPassword: chosen === null ? { version: record.series, isShort: record.lock === null } : null,
     session: sessionRelation(),
   };

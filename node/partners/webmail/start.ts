@@ -19,7 +19,7 @@ import { superviseFrontEnd } from './front-end-supervisor.ts';
 import { openHostStore } from './link/host-store.ts';
 import { startLinkServer } from './link/link-server.ts';
 import { offerPairing, withdrawOffer } from './link/offer-pairing.ts';
-import { hasBuiltInSecret, loadOrCreateIdentity, newToken, openPairing } from './link/pairing.ts';
+import { hasBuiltInSecret, issuePairingToken, loadOrCreateIdentity, openPairing } from './link/pairing.ts';
 import { createRequestRelay } from './link/request-relay.ts';
 import { startMessageTimers } from './message-timers.ts';
 import { createNoteWriter, expiredUnreadNote } from './note-writer.ts';
@@ -34,7 +34,7 @@ import { discardDemoMailboxes } from './store/demo-mailboxes.ts';
 import { openFailedSignIns } from './store/failed-sign-ins.ts';
 import { MailboxStore } from './store/mailbox-store.ts';
 import { openOutbox } from './store/outbox.ts';
-import { RowsDamaged } from './store/row-store.ts';
+import { RowsDamagedError } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
 import { createVisitorInbox } from './visitors/visitor-inbox.ts';
 
@@ -71,16 +71,16 @@ export const start: StartProcess = async (processContext) => {
   const writeNote = createNoteWriter(scratch, outbox, () => shared);
   store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
   const time = createGatewayTime();
-  const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
+  const retentionMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
   const clock = createRetentionClock(join(folder, 'retention-clock.json'));
   const expiryTime = (): number | null => {
     const nowMs = time.now();
-    return nowMs !== null && clock.accepts(nowMs) ? nowMs : null;
+    return nowMs !== null && clock.allowsDeletion(nowMs) ? nowMs : null;
   };
-  const sweep = startSweep({ store, nowMs: expiryTime, keepMs, log });
+  const sweep = startSweep({ store, nowMs: expiryTime, retentionMs, log });
   const certificate = await loadListenerCertificate(context, 'webmail');
   let currentCertificate: ServerCertificate | null = certificate.initial;
-  const failed = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
+  const failedSignIns = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
   let lastPollAtMs = Number.NEGATIVE_INFINITY;
   const list: typeof outbox.list = () => {
     lastPollAtMs = performance.now(); // Called on every poll by a gateway.
@@ -93,12 +93,12 @@ export const start: StartProcess = async (processContext) => {
   const hosts = openHostStore(folder);
   const link = await startLinkServer({
     hosts,
-    pageEndsAtMs: () =>
+    getCertificateExpiryMs: () =>
       currentCertificate && new X509Certificate(currentCertificate.cert).validToDate.getTime(),
     identity,
     pairing,
     store,
-    failed,
+    failedSignIns,
     outbox: { ...outbox, list },
     requests,
     sweep,
@@ -115,7 +115,7 @@ export const start: StartProcess = async (processContext) => {
     },
   });
   const stopTimers = startMessageTimers(store, writeNote, expiryTime, log);
-  const receiver = createSubmissionReceiver({
+  const createComposeCalls = createSubmissionReceiver({
     store,
     outbox,
     scratch,
@@ -126,12 +126,12 @@ export const start: StartProcess = async (processContext) => {
   const sessions = startSessions({
     context,
     store,
-    failedSignIns: failed,
+    failedSignIns,
     writeNote,
-    receiver,
+    createComposeCalls,
     isGatewayConnected,
     relay,
-    shared: () => shared,
+    getSharedSettings: () => shared,
     clockLagMs: () => (time.now() ?? Date.now()) - Date.now(),
   });
   const frontEnd = await superviseFrontEnd(
@@ -149,7 +149,7 @@ export const start: StartProcess = async (processContext) => {
         trustedProxies: webmail.trustedProxies,
         proxyProtocol: webmail.proxyProtocol,
       }),
-      shared() {
+      getSharedSettings() {
         if (shared === null) return null;
         const { looks: _, sites: __, ...rest } = shared;
         return rest;
@@ -157,13 +157,13 @@ export const start: StartProcess = async (processContext) => {
       branding: (request) => shared && selectBranding(shared, request),
       relay,
       ...createVisitorInbox(layout, outbox, webmail.freeBytesMin),
-      begin: sessions.begin,
+      beginSession: sessions.beginSession,
       link: sessions.link,
       countRequest: sessions.countRequest,
-      next: sessions.next,
+      tryNextMailbox: sessions.tryNextMailbox,
       session: sessions.session,
-      isElsewhere: sessions.isElsewhere,
-      entered: sessions.entered,
+      isInOtherMailbox: sessions.isInOtherMailbox,
+      completeSignIn: sessions.completeSignIn,
       language: sessions.language,
     },
     sessions.isIdle,
@@ -178,7 +178,11 @@ export const start: StartProcess = async (processContext) => {
   const needsToken = !pairing.hasOwner || (wasBuiltIn && processContext.settings.webmail !== undefined);
   if (needsToken && !webmail.builtIn) {
     const endpoint = { host: webmail.linkHost ?? settings.hostname, port: webmail.linkPort };
-    const token = newToken(folder, { ...endpoint, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
+    const token = issuePairingToken(
+      folder,
+      { ...endpoint, fingerprint: identity.fingerprint },
+      { nowMs: Date.now() },
+    );
     console.log(
       `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
     );
@@ -192,7 +196,7 @@ export const start: StartProcess = async (processContext) => {
       certificate.stop();
       frontEnd.stop();
       sessions.stop();
-      failed.close();
+      failedSignIns.close();
       // It may be stopping for good, so its gateway gets the chance to collect the last replies.
       const deadlineMs = performance.now() + COLLECT_TIMEOUT_MS;
       while (webmail.builtIn && outbox.list().length > 0 && performance.now() < deadlineMs)
@@ -209,7 +213,7 @@ async function openStore(folder: string, freeBytesMin: number): Promise<MailboxS
   try {
     return await MailboxStore.open(folder, freeBytesMin);
   } catch (error) {
-    if (!(error instanceof RowsDamaged)) throw error;
+    if (!(error instanceof RowsDamagedError)) throw error;
     throw new SettingsError(
       `${join(folder, 'rows')} is damaged: ${error.message}. Move this folder aside and restart. Messages are recovered from ` +
         'their files, and passwords from the other webmail server. If there is no other server, reset the passwords of all accounts.',

@@ -54,6 +54,7 @@ import {
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.
 
+/** `people` is the stored name of the purpose of the CA that issues user certificates. */
 const NAME_SUFFIXES: Readonly<Record<CaPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
 
 /** Creates the root and its intermediate CAs unless a root exists. If two gateways race, the first wins. */
@@ -95,23 +96,25 @@ export async function createIssuingCa(
   const parent = { ...root, sign: createCaSigner(ports, root) };
   // Also create the other intermediate CA if it is missing, so that the root no longer has to issue.
   const missing = (['people', 'servers'] as const).filter(
-    (item) => item === purpose || state[item] === ROOT_CA_ID,
+    (candidate) => candidate === purpose || state[candidate] === ROOT_CA_ID,
   );
   const created = await Promise.all(
-    missing.map((p) => createSubordinateCa(ports, settings, parent, p, state, meta)),
+    missing.map((missingPurpose) =>
+      createSubordinateCa(ports, settings, parent, missingPurpose, state, meta),
+    ),
   );
   await appendWithRetry(ports.ledger, joinDrafts(created), { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
 }
 
 /** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
-export function subordinateName({ subject }: X509Certificate, suffix: string): CaName {
-  const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
+export function buildSubordinateName({ subject }: X509Certificate, suffix: string): CaName {
+  const readAttribute = (type: string): string => attributeValues(subject, type)[0] ?? '';
   const maxLength = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
   return {
-    commonName: `${[...value(OID.commonName)].slice(0, maxLength).join('').trim()} ${suffix}`,
-    organization: value(OID.organizationName),
-    country: value(OID.countryName),
+    commonName: `${[...readAttribute(OID.commonName)].slice(0, maxLength).join('').trim()} ${suffix}`,
+    organization: readAttribute(OID.organizationName),
+    country: readAttribute(OID.countryName),
   };
 }
 
@@ -134,7 +137,7 @@ export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: C
   const { publicKey, sign } = key;
   const request = { ...settings, publicKey, validityDays: ROOT_VALIDITY_DAYS, atMs: meta.atMs };
   const certificate = await issueRoot(request, sign);
-  const anchor = anchorFacts(certificate);
+  const anchor = toAnchorFacts(certificate);
   const facts = { authorityId, keyId: key.keyId, crlUrl: settings.crlUrl, ...anchor };
   const added = { type: 'TrustAnchorAdded', ...anchor, at: meta.atMs } as const;
   return {
@@ -142,7 +145,7 @@ export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: C
     certificate,
     sign,
     drafts: (firstIndex) => [
-      caCreatedEvent(facts, meta, firstIndex),
+      buildCaCreatedEvent(facts, meta, firstIndex),
       key.draft(firstIndex + 1),
       toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, firstIndex + 2),
     ],
@@ -166,7 +169,7 @@ export async function createSubordinateCa(
   const algorithm = purpose === 'people' ? settings.issuingKey : settings.serversKey;
   const { keyId, publicKey, sign, draft } = await generateCaKey(ports, authorityId, algorithm, meta);
   const parent = await issuer;
-  const name = subordinateName(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
+  const name = buildSubordinateName(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
   const { crlUrl } = parent.facts;
   const certificate = await issueSubordinate(
     {
@@ -182,7 +185,7 @@ export async function createSubordinateCa(
     parent.sign,
   );
   const identity = { authorityId, purpose, keyId, crlUrl: buildCrlUrl(crlUrl, authorityId) };
-  const facts = { ...identity, ...anchorFacts(certificate) };
+  const facts = { ...identity, ...toAnchorFacts(certificate) };
   const issued = {
     type: 'CertificateIssued',
     authorityId: parent.facts.authorityId,
@@ -195,7 +198,7 @@ export async function createSubordinateCa(
     certificate,
     sign,
     drafts: (firstIndex) => [
-      caCreatedEvent(facts, meta, firstIndex),
+      buildCaCreatedEvent(facts, meta, firstIndex),
       draft(firstIndex + 1),
       toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, firstIndex + 2),
       toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, firstIndex + 3),
@@ -209,14 +212,14 @@ async function generateCaKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm
   return { ...key, sign };
 }
 
-const anchorFacts = (certificate: X509Certificate) => ({
+const toAnchorFacts = (certificate: X509Certificate) => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
   subject: formatDn(certificate.subject),
   notAfter: certificate.notAfterMs,
 });
 
-function caCreatedEvent(facts: CaDetails, meta: CommandMeta, index: number): NewEvent {
+function buildCaCreatedEvent(facts: CaDetails, meta: CommandMeta, index: number): NewEvent {
   const event = { type: 'AuthorityCreated', ...facts, at: meta.atMs } as const;
   return toNewEvent(caDecider, caStream(facts.authorityId), event, meta, index);
 }

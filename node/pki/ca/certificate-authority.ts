@@ -19,7 +19,7 @@ import { ensureCrls } from './publish-crl.ts';
 import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
 import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
 import { type InstallResult, installCa, requestCa } from './subordinate-ca.ts';
-import { requestForUser, type UserCsrResult } from './user-csr.ts';
+import { requestUserCertificate, type UserCsrResult } from './user-csr.ts';
 
 export interface CertificateAuthority {
   /**
@@ -34,9 +34,9 @@ export interface CertificateAuthority {
   /** Call about hourly, on any gateway. Returns true if a new CRL was issued. */
   ensureCrl(meta: CommandMeta): Promise<boolean>;
   /** Creates a new intermediate CA for user or server certificates. Returns the ids of the CAs created. */
-  createIssuing(purpose: CaPurpose, meta: CommandMeta): Promise<readonly string[]>;
+  createIssuingCa(purpose: CaPurpose, meta: CommandMeta): Promise<readonly string[]>;
   /** Creates a CSR for a user's certificate from an external CA. The certificate is imported later. */
-  requestForUser(
+  requestUserCertificate(
     user: { readonly address: string; readonly name: string },
     meta: CommandMeta,
   ): Promise<UserCsrResult>;
@@ -82,12 +82,12 @@ export function createCertificateAuthority(ports: CaPorts, settings: CaSettings)
       return result;
     },
     ensureCrl: (meta) => ensureCrls(ports, meta),
-    async createIssuing(purpose, meta) {
+    async createIssuingCa(purpose, meta) {
       const created = await createIssuingCa(ports, settings, purpose, meta);
       await ensureCrls(ports, meta);
       return created;
     },
-    requestForUser: (user, meta) => requestForUser(ports, settings, user, meta),
+    requestUserCertificate: (user, meta) => requestUserCertificate(ports, settings, user, meta),
     requestCa: (meta) => requestCa(ports, settings, meta),
     async installCa(certificates, meta) {
       const installed = await installCa(ports, settings, certificates, meta);

@@ -41,16 +41,19 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
     await renewIntermediateCas(ports, certificateAuthority, meta);
     await certificateAuthority.ensureCrl(meta);
-    await renewUserCertificates(ports, certificateAuthority, models, meta, (address, why) =>
-      log.warn({ address, why }, 'certificate not renewed'),
+    await renewUserCertificates(ports, certificateAuthority, models, meta, (address, reason) =>
+      log.warn({ address, why: reason }, 'certificate not renewed'),
     );
-    await renewOpenPgpKeys(models, ports, { ...meta, requestId: randomUUID() }, (address, why) =>
-      log.warn({ address, why }, 'OpenPGP key not renewed'),
+    await renewOpenPgpKeys(models, ports, { ...meta, requestId: randomUUID() }, (address, reason) =>
+      log.warn({ address, why: reason }, 'OpenPGP key not renewed'),
     );
   }
 
   async function reissue(): Promise<void> {
-    while (!signal.aborted && (await isLeader('crl')) && (await step()));
+    while (!signal.aborted && (await isLeader('crl'))) {
+      const hasMoreWork = await step();
+      if (!hasMoreWork) return;
+    }
   }
 
   const repeat = async (

@@ -89,7 +89,7 @@ function getPublicKeyFacts({ facts }: OwnKey): PublicKeyFacts {
  * cannot be renewed automatically. One from the built-in CA must be valid for another `renewBeforeMs`. The last one
  * ordered from an external CA replaces all earlier ones. Among equals, the latest expiry wins.
  */
-export function currentSmimeKeys(
+export function selectCurrentSmimeKeys(
   models: ReadModels,
   address: string,
   at: Instant,
@@ -107,14 +107,15 @@ export function currentSmimeKeys(
   // Post-quantum keys are kept apart, because most recipients do not support them.
   const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => getPublicKeyFacts(key).isPostQuantum;
   const classical = candidates.filter((item) => !hasPostQuantumKey(item));
-  const ordered = models.externalIssuing.findLatestCertificate(address.toLowerCase());
-  const since = ordered && models.certificates.get(ordered.sha256)?.firstPosition;
-  const signature = selectBest(classical, 'sign', since ?? 0n);
-  const encrypting = selectBest(classical, 'encrypt', since ?? 0n);
-  if (!signature || !encrypting) return null;
+  const latestOrdered = models.externalIssuing.findLatestCertificate(address.toLowerCase());
+  const sincePosition = latestOrdered && models.certificates.get(latestOrdered.sha256)?.firstPosition;
+  const signature = selectBest(classical, 'sign', sincePosition ?? 0n);
+  const bestForEncryption = selectBest(classical, 'encrypt', sincePosition ?? 0n);
+  if (!signature || !bestForEncryption) return null;
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
   const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
-  const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
+  const encryption =
+    alsoEncrypts && isOwnCa(signature) === isOwnCa(bestForEncryption) ? signature : bestForEncryption;
   const postQuantumKeys = candidates.filter(hasPostQuantumKey);
   const postQuantum = [selectBest(postQuantumKeys, 'encrypt'), selectBest(postQuantumKeys, 'sign')].filter(
     (item) => item !== undefined,
@@ -142,8 +143,8 @@ export function isIssuerRevoked(
 }
 
 /** The keys to record for a user whose certificates have changed, or null if the record is up to date. */
-export function updatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
-  const smime = currentSmimeKeys(models, address, at, 0);
+export function findUpdatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
+  const smime = selectCurrentSmimeKeys(models, address, at, 0);
   const recordedKeys = models.users.findEnrolled(address)?.smime;
   const certificateIds = (item?: SmimeKeys | null) =>
     item && listSmimeKeys(item).map(({ certificate }) => certificate);
@@ -158,11 +159,11 @@ const toCertifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => 
 function selectBest(
   candidates: readonly CertifiedOwnKey[],
   usage: 'sign' | 'encrypt',
-  since = 0n,
+  sincePosition = 0n,
 ): CertifiedOwnKey | undefined {
   const rank = ({ certificate }: CertifiedOwnKey): number[] => [
     certificate.origin === 'own-ca' ? 0 : 1,
-    Number(certificate.firstPosition >= since),
+    Number(certificate.firstPosition >= sincePosition),
     certificate.facts.notAfter,
     Number(certificate.firstPosition),
   ];

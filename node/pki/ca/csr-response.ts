@@ -16,14 +16,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boolean =>
   Buffer.from(request, 'base64url').includes(Buffer.from(spki));
 
-/** The issuers up to a root, as far as `others` contains them. */
+/** The issuers up to a root, as far as `candidates` contains them. */
 export function buildIssuerChain(
   leaf: X509Certificate,
-  others: readonly X509Certificate[],
+  candidates: readonly X509Certificate[],
 ): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let last = leaf; !last.isSelfIssued && chain.length < others.length; ) {
-    const issuer = others.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
+  for (let last = leaf; !last.isSelfIssued && chain.length < candidates.length; ) {
+    const issuer = candidates.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
     if (!issuer) break;
     chain.push(issuer);
     last = issuer;

@@ -53,7 +53,7 @@ export interface EnrolRequest {
   /** The display name, or empty if unknown. */
   readonly name: string;
   /** Triggered by a message, not by an operator. Refused with `withdrawn` if an operator removed the user. */
-  readonly atFirstNeed?: boolean;
+  readonly isOnDemand?: boolean;
   /** Replaces certificates issued before a given time, even if they are valid. */
   readonly reissue?: ReissueOptions;
 }
@@ -63,7 +63,7 @@ export interface ReissueOptions {
   /** Certify the existing keys, for when only the old certificates were at fault. */
   readonly keepKeys: boolean;
   /** The user's certificate from an external CA is new, and stays in use. */
-  readonly keepsOrdered?: boolean;
+  readonly keepExternalCertificate?: boolean;
 }
 
 export type EnrolResult =
@@ -74,7 +74,7 @@ export async function enrolUser(
   ports: CaPorts,
   settings: CaSettings,
   ca: OwnCa,
-  { address: rawAddress, name, atFirstNeed = false, reissue: reissueOptions }: EnrolRequest,
+  { address: rawAddress, name, isOnDemand = false, reissue: reissueOptions }: EnrolRequest,
   meta: CommandMeta,
 ): Promise<EnrolResult> {
   const address = addressKey(rawAddress);
@@ -82,17 +82,17 @@ export async function enrolUser(
   if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
   const profile = await resolveProfile(ports, settings, domain.domain, domain.settings);
-  const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs };
+  const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs };
   let created: CertifiedUser | null = null;
   for (let attempt = 0; ; attempt++) {
-    const { person, version } = await readUser(ports, address);
-    const smime = person.status === 'enrolled' ? person.smime : null;
+    const { user, version } = await readUser(ports, address);
+    const smime = user.status === 'enrolled' ? user.smime : null;
     const isUsable = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
     const validKeys = isUsable ? smime : null;
     if (validKeys && (await hasPostQuantumKeys(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: validKeys };
     }
-    const enrolled = userDecider.decide(enrol, person);
+    const enrolled = userDecider.decide(enrol, user);
     if (enrolled.kind === 'refused') return enrolled;
     // The same request may recur at the next renewal, and its events then need different ids.
     const batchMeta = metaForStep(meta, version);
@@ -103,7 +103,7 @@ export async function enrolUser(
     const drafts = await buildDrafts(
       ports,
       created,
-      person,
+      user,
       enrolled.events,
       address,
       batchMeta,
@@ -114,14 +114,14 @@ export async function enrolUser(
       continue;
     }
     // Read again: the same request on another gateway may have recorded its own keys under the same ids.
-    const updated = (await readUser(ports, address)).person;
+    const updated = (await readUser(ports, address)).user;
     if (updated.status === 'enrolled' && updated.smime) return { kind: 'done', smime: updated.smime };
   }
 }
 
-async function readUser(ports: CaPorts, address: string): Promise<{ person: User; version: number }> {
+async function readUser(ports: CaPorts, address: string): Promise<{ user: User; version: number }> {
   const stored = await ports.ledger.readStream(userStream(address));
-  return { person: foldStream(userDecider, stored), version: stored.length };
+  return { user: foldStream(userDecider, stored), version: stored.length };
 }
 
 async function buildDrafts(
@@ -137,11 +137,13 @@ async function buildDrafts(
   const events = [...enrolled, assigned];
   const drafts = events.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i));
   drafts.push(...created.drafts(drafts.length));
-  const old = user.status === 'enrolled' && user.smime;
+  const oldSmime = user.status === 'enrolled' && user.smime;
   const request = await loadState(ports.ledger, externalRequestDecider, externalRequestStream(address));
   // The new keys only supplement a certificate from an external CA, unless they are meant to replace it.
-  const keptCertificate = reissue && !reissue.keepsOrdered ? null : lastIssuedCertificate(request);
-  const replaced = old ? listSmimeKeys(old).filter(({ certificate }) => certificate !== keptCertificate) : [];
+  const keptCertificate = reissue && !reissue.keepExternalCertificate ? null : lastIssuedCertificate(request);
+  const replaced = oldSmime
+    ? listSmimeKeys(oldSmime).filter(({ certificate }) => certificate !== keptCertificate)
+    : [];
   const oldKeys = new Set(replaced.map(({ keyId }) => keyId));
   for (const { keyId } of listSmimeKeys(created.smime)) oldKeys.delete(keyId);
   for (const keyId of oldKeys) drafts.push(...(await retireKey(ports, keyId, meta, drafts.length)));

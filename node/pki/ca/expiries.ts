@@ -18,6 +18,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 /** An item in use that expires. */
 export interface ExpiryRow {
+  /** The kind of item. This field's name and values are part of the admin API. */
   readonly what:
     | 'own-certificate'
     | 'own-imported-certificate'
@@ -35,6 +36,7 @@ export interface ExpiryRow {
   readonly id: string | null;
   /** The owner, or the setting that names the item. */
   readonly name: string;
+  /** When it expires. */
   readonly endsAtMs: number;
   /** When its validity began. Only for TLS server certificates and those ordered from an external CA. */
   readonly beginsAtMs?: number;
@@ -65,14 +67,14 @@ export function listExpiries(deps: ExpiryDeps, nowMs: number, partnersUntilMs: n
 }
 
 function* userExpiries({ users, certificates, externalIssuing, ownKeys }: ReadModels): Iterable<ExpiryRow> {
-  for (const { address, smime, openPgp } of users.people()) {
+  for (const { address, smime, openPgp } of users.listEnrolledUsers()) {
     for (const id of new Set([smime?.signature.certificate, smime?.encryption.certificate])) {
       const certificate = id === undefined ? null : certificates.get(id);
       if (!certificate) continue;
-      const what = certificate.origin === 'own-ca' ? 'own-certificate' : 'own-imported-certificate';
+      const kind = certificate.origin === 'own-ca' ? 'own-certificate' : 'own-imported-certificate';
       const ordered = externalIssuing.findLatestCertificate(address);
       yield {
-        ...toExpiryRow(certificate, what, address),
+        ...toExpiryRow(certificate, kind, address),
         ...(ordered && ordered.sha256 === id && { beginsAtMs: ordered.at }),
       };
     }
@@ -123,8 +125,8 @@ const canEncrypt = ({ status, trust, origin, facts }: KnownCertificate): boolean
   (origin === 'changed-key' ? trust === 'trusted' : trust !== 'distrusted') &&
   facts.usages.includes('encrypt');
 
-const toExpiryRow = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: string): ExpiryRow => ({
-  what,
+const toExpiryRow = ({ facts }: KnownCertificate, kind: ExpiryRow['what'], name: string): ExpiryRow => ({
+  what: kind,
   id: `smime/${facts.sha256}`,
   name,
   endsAtMs: facts.notAfter,
@@ -149,26 +151,26 @@ function* caExpiries({ authorities, certificates }: ReadModels): Iterable<Expiry
 function* serverExpiries({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'>): Iterable<ExpiryRow> {
   for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const) {
     const path = settings[part]?.tlsCertificate;
-    if (path) yield* serverRow('server-file', `${part}.tlsCertificate`, () => readIfExists(path));
+    if (path) yield* readServerExpiry('server-file', `${part}.tlsCertificate`, () => readIfExists(path));
   }
   if (settings.receive.tls === 'own-ca' && !settings.receive.tlsCertificate)
-    yield* serverRow('own-server', 'STARTTLS', () => readIfExists(certificatePath(layout.receiveTls)));
+    yield* readServerExpiry('own-server', 'STARTTLS', () => readIfExists(certificatePath(layout.receiveTls)));
   for (const [part, name, folder] of [
     [settings.web, 'HTTPS', layout.webTls],
     [settings.publish, 'publish.tls', layout.publishTls],
   ] as const) {
     if (part?.tls === 'own-ca' && !part.tlsCertificate)
-      yield* serverRow('own-server', name, () => readIfExists(certificatePath(folder)));
+      yield* readServerExpiry('own-server', name, () => readIfExists(certificatePath(folder)));
   }
 }
 
 function* sharedExpiries({ sharedCertificates }: ReadModels): Iterable<ExpiryRow> {
   for (const server of SHARED_CERTIFICATE_SERVERS) {
     const { certificate } = sharedCertificates.get(server);
-    if (certificate) yield* serverRow('server-file', `${server}/shared`, () => certificate.chain);
+    if (certificate) yield* readServerExpiry('server-file', `${server}/shared`, () => certificate.chain);
   }
   for (const { key, certificate } of sharedCertificates.hosts())
-    if (certificate) yield* serverRow('server-file', key, () => certificate.chain);
+    if (certificate) yield* readServerExpiry('server-file', key, () => certificate.chain);
 }
 
 /** The certificates that the gateway presents to cloud mail servers, which otherwise reject its mail. */
@@ -178,8 +180,8 @@ function* cloudExpiries({ cloudServers }: ReadModels): Iterable<ExpiryRow> {
   }
 }
 
-function* serverRow(
-  what: ExpiryRow['what'],
+function* readServerExpiry(
+  kind: ExpiryRow['what'],
   name: string,
   read: () => string | Uint8Array | null,
 ): Iterable<ExpiryRow> {
@@ -187,7 +189,13 @@ function* serverRow(
     const pem = read();
     if (!pem) return;
     const { validFromDate, validToDate } = new NodeCertificate(pem);
-    yield { what, id: null, name, endsAtMs: validToDate.getTime(), beginsAtMs: validFromDate.getTime() };
+    yield {
+      what: kind,
+      id: null,
+      name,
+      endsAtMs: validToDate.getTime(),
+      beginsAtMs: validFromDate.getTime(),
+    };
   } catch {
     // The server that uses an unreadable file has already reported it.
   }
@@ -238,6 +246,8 @@ export function summarizeExpiring(
   rows: readonly ExpiryRow[],
   nowMs: number,
 ): { readonly count: number; readonly name: string; readonly endsAtMs: number } | null {
-  const soon = filterNeedingAction(rows, nowMs);
-  return soon[0] ? { count: soon.length, name: soon[0].name, endsAtMs: soon[0].endsAtMs } : null;
+  const expiring = filterNeedingAction(rows, nowMs);
+  return expiring[0]
+    ? { count: expiring.length, name: expiring[0].name, endsAtMs: expiring[0].endsAtMs }
+    : null;
 }

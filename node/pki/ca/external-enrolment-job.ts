@@ -15,13 +15,13 @@ import {
   acceptsOrders,
   findIssuerForUser,
   findPendingIssuer,
+  findUnavailableIssuers,
   isEligibleForOrder,
   needsOrder,
   prefetchDirectoryData,
   shouldContinueOrder,
-  unavailableIssuers,
 } from './external-orders.ts';
-import { revokeDue } from './external-revocation.ts';
+import { revokeDueCertificates } from './external-revocation.ts';
 
 const POLL_MS = 10_000; // Short, because a new user's first message may be waiting.
 const ORDERS_MAX = 50; // Per round, so that a large roll-out does not delay the users whose mail is waiting.
@@ -42,7 +42,7 @@ export function startExternalEnrolment(options: ExternalCertificatesOptions): ()
   const job = { intervalMs: POLL_MS, detached: true };
   return startJobs(options.log, [
     { name: 'external-enrolment', ...job, run: (signal) => enrolDueUsers(options, signal) },
-    { name: 'external-revocation', ...job, run: (signal) => revokeDue(options, signal) },
+    { name: 'external-revocation', ...job, run: (signal) => revokeDueCertificates(options, signal) },
   ]).stop;
 }
 
@@ -53,25 +53,25 @@ export async function enrolDueUsers(
 ): Promise<void> {
   const { ports, isActive, hasWaitingMessage = () => false } = options;
   const { models, nowMs } = ports;
-  const mayContinue = async (): Promise<boolean> => !signal.aborted && (await isActive());
-  if (models.externalIssuing.issuers.length === 0 || !(await mayContinue())) return;
+  const shouldContinue = async (): Promise<boolean> => !signal.aborted && (await isActive());
+  if (models.externalIssuing.issuers.length === 0 || !(await shouldContinue())) return;
 
-  const failing = unavailableIssuers(models, nowMs(), nowMs());
+  const failing = findUnavailableIssuers(models, nowMs(), nowMs());
   for (const [address, request] of models.externalIssuing.requests) {
     if (request.status !== 'waiting' || nowMs() < request.askAt || isBeingSent(request, nowMs())) continue;
     const issuer = findPendingIssuer(models, address);
     if (!issuer || failing.has(issuerId(issuer)) || !shouldContinueOrder(models, address)) continue;
-    if (!(await mayContinue())) return;
+    if (!(await shouldContinue())) return;
     await prefetchDirectoryData(ports, [address]);
     if (!(await submit(options, issuer, address))) failing.add(issuerId(issuer));
   }
 
-  const due = [...models.users.people()]
+  const due = [...models.users.listEnrolledUsers()]
     .filter((user) => needsOrder(models, user, nowMs()))
     .map(({ address }) => address)
     .sort((a, b) => Number(hasWaitingMessage(b)) - Number(hasWaitingMessage(a)));
   await prefetchDirectoryData(ports, due);
-  const unavailable = unavailableIssuers(models, nowMs());
+  const unavailable = findUnavailableIssuers(models, nowMs());
   let orders = 0;
   for (const address of due) {
     // A round takes a while, in which users and connections may change.
@@ -80,7 +80,7 @@ export async function enrolDueUsers(
     if (!issuer || issuer === 'unknown' || unavailable.has(issuerId(issuer))) continue;
     if (!isEligibleForOrder(issuer, user) || !acceptsOrders(models, issuer, nowMs())) continue;
     if (!needsOrder(models, user, nowMs())) continue;
-    if (++orders > ORDERS_MAX || !(await mayContinue())) return;
+    if (++orders > ORDERS_MAX || !(await shouldContinue())) return;
     if (!(await submit(options, issuer, address))) unavailable.add(issuerId(issuer));
   }
 }
@@ -97,7 +97,7 @@ async function submit(
   const user: EnrolmentSubject = {
     address,
     name: models.users.findEnrolled(address)?.name ?? '',
-    keepsRefusedKey: true,
+    reuseRejectedKey: true,
     needsOrder() {
       const current = models.users.findEnrolled(address);
       return current !== null && needsOrder(models, current, ports.nowMs());

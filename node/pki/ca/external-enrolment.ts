@@ -42,7 +42,7 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { updatedSmimeKeys } from './certified-keys.ts';
+import { findUpdatedSmimeKeys } from './certified-keys.ts';
 import type { EnrolmentPorts, IssuerResponse } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
 import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
@@ -62,14 +62,17 @@ export interface EnrolmentSubject {
    * After a rejection, reuse the existing key. If false, a new one is generated, since an operator may have changed the
    * key type.
    */
-  readonly keepsRefusedKey: boolean;
+  readonly reuseRejectedKey: boolean;
   /** Checked against current read models before a new order, since another caller may just have got a certificate. */
   readonly needsOrder?: () => boolean;
 }
 
 export type EnrolmentResult =
   | { readonly kind: 'issued'; readonly certificate: string; readonly notAfterMs: number }
-  /** `reason` describes the problem. It is empty if the issuer just needs more time. */
+  /**
+   * The request is pending, and the next attempt is at `askAtMs`. `why` describes the problem, and is empty if the
+   * issuer just needs more time. These names are part of the admin API.
+   */
   | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'not-possible'; readonly refusal: OrderRefusal };
@@ -90,8 +93,8 @@ const RETRY_REASON = 'retrying a failed request to an external CA';
 const orderLock = new Lock();
 
 /** The gateway that records a request also sends it. The CA might charge for a duplicate. */
-export const isBeingSent = ({ since, askAt, resume }: PendingRequest, atMs: number): boolean =>
-  askAt === since && resume === '' && Math.abs(atMs - since) < SEND_LEASE_MS;
+export const isBeingSent = ({ since, askAt: retryAt, resume }: PendingRequest, atMs: number): boolean =>
+  retryAt === since && resume === '' && Math.abs(atMs - since) < SEND_LEASE_MS;
 
 export async function requestFromIssuer(
   ports: IssuerPorts,
@@ -108,17 +111,17 @@ export async function requestFromIssuer(
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
   }
-  const sentElsewhere = { kind: 'waits', askAtMs: meta.atMs + SEND_LEASE_MS, why: '' } as const;
-  if (state.status === 'waiting' && isBeingSent(state, meta.atMs)) return sentElsewhere;
+  const sentByOtherGateway = { kind: 'waits', askAtMs: meta.atMs + SEND_LEASE_MS, why: '' } as const;
+  if (state.status === 'waiting' && isBeingSent(state, meta.atMs)) return sentByOtherGateway;
   const isRetry = state.status === 'waiting' && (state.why !== '' || state.askAt === state.since);
-  if (isRetry && !(await claimRetry(ports, stream, stored, state, meta))) return sentElsewhere;
+  if (isRetry && !(await claimRetry(ports, stream, stored, state, meta))) return sentByOtherGateway;
   const pending =
     state.status === 'waiting'
       ? state
       : await orderLock.run(() =>
           createRequest(ports, settings, issuer, { ...subject, address }, stored, meta),
         );
-  if (pending === null) return sentElsewhere;
+  if (pending === null) return sentByOtherGateway;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
 
   const { request, renews, resume } = pending;
@@ -149,14 +152,21 @@ export async function requestFromIssuer(
     case 'later': {
       const why = response.kind === 'failed' ? response.why : '';
       const since = response.kind === 'later' ? (response.sinceMs ?? pending.since) : pending.since;
-      const askAt = nextAttemptAt(since, response.askAtMs ?? null, at);
-      const next = response.kind === 'later' ? response.resume : resume;
-      await submit({ type: 'PutOffExternalRequest', askAt, why, resume: next, expectedResume: resume, at });
-      return { kind: 'waits', askAtMs: askAt, why };
+      const retryAt = nextAttemptAt(since, response.askAtMs ?? null, at);
+      const nextResume = response.kind === 'later' ? response.resume : resume;
+      await submit({
+        type: 'DeferExternalRequest',
+        askAt: retryAt,
+        why,
+        resume: nextResume,
+        expectedResume: resume,
+        at,
+      });
+      return { kind: 'waits', askAtMs: retryAt, why };
     }
     case 'issued': {
       const issued = readIssued(response.certificates, request, address, at);
-      if (issued.kind === 'useless') return refuse(formatUnusableReason(issued.reason));
+      if (issued.kind === 'unusable') return refuse(formatUnusableReason(issued.reason));
       try {
         await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
       } catch (error) {
@@ -194,8 +204,8 @@ function nextAttemptAt(since: number, retryAtMs: number | null, at: number): num
   const backoffMs = (at - since) / 4;
   if (retryAtMs === null)
     return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, backoffMs)));
-  const askAt = Math.max(retryAtMs, at + Math.min(POLL_BACKOFF_MAX_MS, backoffMs));
-  return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
+  const retryAt = Math.max(retryAtMs, at + Math.min(POLL_BACKOFF_MAX_MS, backoffMs));
+  return Math.round(Math.min(retryAt, at + RETRY_DELAY_MAX_MS));
 }
 
 /**
@@ -213,20 +223,20 @@ async function createRequest(
   if (subject.needsOrder || issuer.ordersPerMonth !== undefined) await ports.waitForModels();
   if (subject.needsOrder?.() === false) return null;
   if (isAtLimit(ports.models, issuer, meta.atMs)) return { refusal: 'order-limit' };
-  const { address, name, keepsRefusedKey } = subject;
+  const { address, name, reuseRejectedKey } = subject;
   const { url } = issuer;
   const stream = externalRequestStream(address);
   const before = foldStream(externalRequestDecider, stored);
   const state = requestForIssuer(before, url);
   const drafts = [];
   let csr: { readonly keyId: string; readonly request: string };
-  if (state.status === 'refused' && keepsRefusedKey) csr = { keyId: state.keyId, request: state.request };
+  if (state.status === 'refused' && reuseRejectedKey) csr = { keyId: state.keyId, request: state.request };
   else {
     const old = await findRenewableCertificate(ports, lastIssuedCertificate(state), address);
     const algorithm = (await CONNECTORS[issuer.protocol].requiredKey?.(ports, issuer)) ?? undefined;
     const { requiresRsa } = CONNECTORS[issuer.protocol];
-    const expected = { address, name, subject: old?.certificate.subject.der, algorithm, requiresRsa };
-    const created = await createUserCsr(ports, settings, expected, meta);
+    const csrOptions = { address, name, subject: old?.certificate.subject.der, algorithm, requiresRsa };
+    const created = await createUserCsr(ports, settings, csrOptions, meta);
     if (created.kind === 'refused') return created;
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
     drafts.push(created.key.draft(1));
@@ -268,7 +278,7 @@ export async function activateCertificate(
   meta: CommandMeta,
 ): Promise<void> {
   await ports.waitForModels();
-  const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
+  const smime = findUpdatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
   await execute(ports.ledger, userDecider, userStream(address), command, metaForStep(meta, 'use'));
@@ -276,7 +286,7 @@ export async function activateCertificate(
 
 /** A certificate from an external issuer that was verified to match the request. */
 interface IssuedCertificate {
-  readonly kind: 'good';
+  readonly kind: 'usable';
   readonly leaf: X509Certificate;
   /** The issuers up to a root, as far as the response included them. */
   readonly issuers: readonly X509Certificate[];
@@ -288,16 +298,16 @@ function readIssued(
   request: Base64Url,
   address: string,
   atMs: number,
-): IssuedCertificate | { readonly kind: 'useless'; readonly reason: string } {
+): IssuedCertificate | { readonly kind: 'unusable'; readonly reason: string } {
   const parsed = parseReadableCertificates(certificates);
   const leaf = parsed.find((certificate) => matchesCsr(request, certificate));
-  const unusable = (reason: string) => ({ kind: 'useless', reason }) as const;
+  const unusable = (reason: string) => ({ kind: 'unusable', reason }) as const;
   if (!leaf) return unusable('it is for a different key');
   if (!bindsAddress(leaf, address)) return unusable(`it does not contain ${address}`);
   if (isCa(leaf) || !allowsMailUsage(leaf, 'sign')) return unusable('it is not valid for signing email');
   if (leaf.notAfterMs <= atMs) return unusable('it has already expired');
   if (leaf.notBeforeMs > atMs + DAY_MS) return unusable('it is not valid yet');
-  return { kind: 'good', leaf, issuers: buildIssuerChain(leaf, parsed).filter(isCa) };
+  return { kind: 'usable', leaf, issuers: buildIssuerChain(leaf, parsed).filter(isCa) };
 }
 
 /** Records the completed request and the certificate atomically. */

@@ -21,7 +21,7 @@ import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { EnrolledUser } from '#projections/users.ts';
-import { currentSmimeKeys } from './certified-keys.ts';
+import { selectCurrentSmimeKeys } from './certified-keys.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 
 const RETRY_REJECTED_MS = DAY_MS; // The user may have been added to the CA's directory meanwhile.
@@ -95,13 +95,17 @@ export function needsOrder(
       return false;
   }
   const latest = externalIssuing.findLatestCertificate(address);
-  const last = latest && certificates.get(latest.sha256);
-  if (latest && last?.status === 'known' && ownKeys.get(last.facts.keyId ?? '')?.status === 'active') {
+  const latestCertificate = latest && certificates.get(latest.sha256);
+  if (
+    latest &&
+    latestCertificate?.status === 'known' &&
+    ownKeys.get(latestCertificate.facts.keyId ?? '')?.status === 'active'
+  ) {
     const issuer = findIssuerForRequest(issuers, address, latest);
-    if (issuer && at <= renewalTime(latest, issuer)) return false;
+    if (issuer && at <= computeRenewalTime(latest, issuer)) return false;
   }
   if (!mayBeCharged) return true;
-  const signing = currentSmimeKeys(models, address, at, 0)?.signature.certificate;
+  const signing = selectCurrentSmimeKeys(models, address, at, 0)?.signature.certificate;
   const signingCertificate = signing === undefined ? null : certificates.get(signing);
   const isImported =
     signingCertificate &&
@@ -115,7 +119,7 @@ export const isEligibleForOrder = ({ orderFor }: ExternalIssuer, { smime }: Enro
   smime !== null || orderFor === 'known-users';
 
 /** Counts from the certificate's arrival, so that a backdated one is not due at once. */
-function renewalTime({ at, notAfter }: OrderedCertificate, issuer: ExternalIssuer): Instant {
+function computeRenewalTime({ at, notAfter }: OrderedCertificate, issuer: ExternalIssuer): Instant {
   const due = notAfter - Math.min(RENEW_BEFORE_MS, (notAfter - at) / 3);
   if (isUnmetered(issuer)) return due;
   return Math.max(
@@ -151,7 +155,7 @@ export function findPendingIssuer(
  * The IDs of the connections with a failed request, which get no new orders until it goes through. Connections to one
  * server may have different accounts. `retryAfter` leaves out the requests that are due again by then.
  */
-export function unavailableIssuers(models: ReadModels, at: Instant, retryAfter = 0): Set<string> {
+export function findUnavailableIssuers(models: ReadModels, at: Instant, retryAfter = 0): Set<string> {
   const ids = new Set<string>();
   for (const [address, request] of models.externalIssuing.requests) {
     if (request.status !== 'waiting' || request.why === '' || request.askAt <= retryAfter) continue;

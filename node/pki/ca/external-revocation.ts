@@ -43,11 +43,12 @@ export function listDueRevocations(
   { externalIssuing, certificates }: Pick<ReadModels, 'externalIssuing' | 'certificates'>,
   at: Instant,
 ): DueRevocation[] {
-  return externalIssuing.ordered().flatMap((certificate) => {
-    const { sha256, address, autoRevoke, notAfter, left } = certificate;
+  return externalIssuing.listOrderedCertificates().flatMap((certificate) => {
+    const { sha256, address, autoRevoke, notAfter, departure } = certificate;
     const state = externalIssuing.getRevocation(sha256);
     if (!autoRevoke || notAfter <= at || state.status === 'confirmed') return [];
-    const hasLeft = left !== null && (left.account === null || at >= left.at + RETIRED_GRACE_MS);
+    const hasLeft =
+      departure !== null && (departure.account === null || at >= departure.at + RETIRED_GRACE_MS);
     const reason = certificates.get(sha256)?.revocation?.reason ?? (hasLeft ? 'cessationOfOperation' : null);
     if (reason === null) return [];
     const issuer = findIssuerForRequest(externalIssuing.issuers, address, certificate);
@@ -81,7 +82,7 @@ interface RevocationOptions {
  * One round. A CA that fails is not contacted again in it. Its other certificates go first in the next round, unless it
  * has said when to retry.
  */
-export async function revokeDue(
+export async function revokeDueCertificates(
   { ports, node, isActive }: RevocationOptions,
   signal: AbortSignal,
 ): Promise<void> {
@@ -100,7 +101,7 @@ export async function revokeDue(
       (state.status !== 'failed' || state.askAt <= nowMs());
     if (!isInUse && !shouldContactIssuer) continue;
     if (signal.aborted || !(await isActive())) return;
-    const auditReason = certificate.left ? 'the user has left' : 'revoked on the gateway';
+    const auditReason = certificate.departure ? 'the user has left' : 'revoked on the gateway';
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: auditReason, atMs: nowMs() };
     if (isInUse) await revokeCertificate(ports, sha256, reason, metaForStep(meta, 'local'));
     if (!shouldContactIssuer) continue;
@@ -117,9 +118,9 @@ function toRevocationCommand(
 ): Parameters<typeof externalRevocationDecider.decide>[0] {
   if (response.kind === 'revoked') return { type: 'ConfirmExternalRevocation', by: 'ca', at };
   // A rejection is retried too, since the account may be given the missing right.
-  const askAt =
+  const retryAt =
     response.kind === 'refused' ? at + DAY_MS : (response.kind === 'failed' && response.askAtMs) || at;
-  return { type: 'FailExternalRevocation', problem: response.why, askAt, at };
+  return { type: 'FailExternalRevocation', problem: response.why, askAt: retryAt, at };
 }
 
 async function requestRevocation(

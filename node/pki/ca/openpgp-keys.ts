@@ -55,12 +55,12 @@ export async function provisionOpenPgpKey(
     readonly address: string;
     readonly name: string;
     readonly language: 'en' | 'de' | 'nl' | 'fr';
-    readonly atFirstNeed?: boolean;
+    readonly isOnDemand?: boolean;
   },
   meta: CommandMeta,
 ): Promise<ProvisionResult> {
   const address = addressKey(request.address);
-  const { name, language, atFirstNeed = false } = request;
+  const { name, language, isOnDemand = false } = request;
   for (let attempt = 0; ; attempt++) {
     const stored = await ports.ledger.readStream(userStream(address));
     const user = foldStream(userDecider, stored);
@@ -81,7 +81,7 @@ export async function provisionOpenPgpKey(
         continue; // Revoked meanwhile, or another gateway has renewed it.
       }
     }
-    const enrol = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs } as const;
+    const enrol = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs } as const;
     const enrolled = userDecider.decide(enrol, user);
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
@@ -92,9 +92,9 @@ export async function provisionOpenPgpKey(
       eventRef,
       expiresInSeconds: VALIDITY_MS / 1000,
     });
-    const company = await getCompanyCertifier(ports, meta);
-    const publicKey = company
-      ? await certifyKey(created.publicKey, company, 'public', meta.atMs)
+    const companyCertifier = await getCompanyCertifier(ports, meta);
+    const publicKey = companyCertifier
+      ? await certifyKey(created.publicKey, companyCertifier, 'public', meta.atMs)
       : created.publicKey;
     const generated: KeyEvent = {
       type: 'KeyGenerated',
@@ -113,10 +113,10 @@ export async function provisionOpenPgpKey(
       openPgp: { keyId, fingerprint: created.fingerprint, notAfter },
       at: meta.atMs,
     };
-    const personEvents = [...enrolled.events, assigned];
+    const userEvents = [...enrolled.events, assigned];
     const drafts = [
-      ...personEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
-      toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, personEvents.length),
+      ...userEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
+      toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, userEvents.length),
     ];
     await tryAppend(ports.ledger, drafts, { stream: userStream(address), version: stored.length }, attempt);
     // The next iteration finds this key, or the one that another gateway recorded.
@@ -187,7 +187,7 @@ async function buildRenewalDrafts(
       kind === 'KeyImported'
         ? { type: 'RecordImportedKey', origin: 'openpgp', ...recorded }
         : { type: 'RecordGeneratedKey', ...recorded };
-    const decision = keyRecordDecider.decide(command, keyRecordDecider.zero);
+    const decision = keyRecordDecider.decide(command, keyRecordDecider.initialState);
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
     for (const event of decision.events)
       drafts.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, drafts.length));
@@ -247,7 +247,9 @@ async function renewPublicKey(
   const withNewExpiry =
     notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
   const extended = await replaceEncryptionSubkey({ ...signer, publicKey: withNewExpiry }, subkey, meta.atMs);
-  const company = await getCompanyCertifier(ports, meta);
-  const publicKey = company ? await certifyKey(extended, company, 'public', meta.atMs) : extended;
+  const companyCertifier = await getCompanyCertifier(ports, meta);
+  const publicKey = companyCertifier
+    ? await certifyKey(extended, companyCertifier, 'public', meta.atMs)
+    : extended;
   return { publicKey, notAfter: notAfter ?? (await describeKey(publicKey, meta.atMs)).expiresAtMs };
 }

@@ -43,7 +43,7 @@ interface IssuedCertificates {
   readonly chain: readonly X509Certificate[];
 }
 
-interface RequestPorts {
+interface CertificateIssuerPorts {
   readonly ports: CaPorts;
   readonly models: ReadModels;
   /** `node/<id>` in the log. */
@@ -55,16 +55,19 @@ interface RequestPorts {
 }
 
 /** Returns a function that stops the issuer. */
-function startCertificateIssuer(ports: RequestPorts, requested: readonly RequestedCertificate[]): () => void {
+function startCertificateIssuer(
+  ports: CertificateIssuerPorts,
+  requested: readonly RequestedCertificate[],
+): () => void {
   const { log, nowMs } = ports;
   const issuedAt = new Map<string, number[]>();
 
   async function poll(): Promise<void> {
     for (const spec of requested) {
       const { folder } = spec;
-      const request = readIfExists(publicKeyPath(folder));
-      if (!request) continue;
-      const state = checkCertificateState(ports, spec, request);
+      const publicKeyPem = readIfExists(publicKeyPath(folder));
+      if (!publicKeyPem) continue;
+      const state = checkCertificateState(ports, spec, publicKeyPem);
       if (state === 'valid') continue;
       // A key that is replaced now would get no certificate, and its server could not restart.
       if ((await ports.isWritable?.()) === false) return;
@@ -74,7 +77,7 @@ function startCertificateIssuer(ports: RequestPorts, requested: readonly Request
       }
       const recentIssues = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
       if (recentIssues.length >= ISSUED_PER_DAY_MAX) continue;
-      if (await issueCertificate(ports, spec, request)) issuedAt.set(folder, [...recentIssues, nowMs()]);
+      if (await issueCertificate(ports, spec, publicKeyPem)) issuedAt.set(folder, [...recentIssues, nowMs()]);
     }
   }
 
@@ -84,12 +87,12 @@ function startCertificateIssuer(ports: RequestPorts, requested: readonly Request
 
 /** `none` means that this key has no certificate with the right contents. */
 function checkCertificateState(
-  { models, nowMs }: RequestPorts,
+  { models, nowMs }: CertificateIssuerPorts,
   { folder, matches, renewBeforeMs }: RequestedCertificate,
-  request: Buffer,
+  publicKeyPem: Buffer,
 ): 'valid' | 'expiring' | 'none' {
   const pem = readIfExists(certificatePath(folder));
-  const spki = pemToSpki(request);
+  const spki = pemToSpki(publicKeyPem);
   const matching = (pem ? parsePemCertificates(pem) : [])
     .map((der) => readCertificate(der))
     .filter((certificate) => spki.equals(certificate.spki));
@@ -102,11 +105,11 @@ function checkCertificateState(
 const pemToSpki = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
 
 async function issueCertificate(
-  { ports, node, nowMs }: RequestPorts,
+  { ports, node, nowMs }: CertificateIssuerPorts,
   { folder, issue }: RequestedCertificate,
-  request: Buffer,
+  publicKeyPem: Buffer,
 ): Promise<boolean> {
-  const issued = await issue(pemToSpki(request));
+  const issued = await issue(pemToSpki(publicKeyPem));
   if (!issued) return false; // The first start has not finished.
   // Record first, so that no certificate is in use without being in the log.
   for (const { certificate, authorityId } of issued.certificates) {
@@ -122,11 +125,11 @@ async function issueCertificate(
   const pem = bundle.map(({ der }) => new NodeCertificate(der).toString()).join('');
   const replaced = readIfExists(certificatePath(folder));
   replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
-  const [sample] =
+  const [sampleCertificate] =
     replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? parsePemCertificates(replaced) : [];
-  if (sample) {
+  if (sampleCertificate) {
     // It may have been issued moments before the setup changed the host name, too late to be removed with the sample data.
-    const { sha256 } = readCertificate(sample);
+    const { sha256 } = readCertificate(sampleCertificate);
     const meta = {
       requestId: `erase|${sha256}`,
       actor: `node/${node}`,
@@ -149,7 +152,7 @@ const isForExampleHost = (pem: Buffer | string): boolean =>
 const SERVER_VALIDITY_DAYS = 90; // Renewal is automatic, and a short lifetime limits the use of a stolen key.
 const SERVER_RENEW_BEFORE_MS = 30 * DAY_MS; // Covers the longest time that a gateway could be down unnoticed.
 
-export interface ServerCertificatesOptions extends RequestPorts {
+export interface ServerCertificatesOptions extends CertificateIssuerPorts {
   readonly hostname: string;
   /** The service name, if there is one. */
   readonly aliases?: readonly string[];
@@ -196,7 +199,9 @@ const RESPONDER_VALIDITY_DAYS = 30;
 const RESPONDER_RENEW_BEFORE_MS = 15 * DAY_MS; // Covers the longest time that the log could stay read-only unnoticed.
 
 /** Returns a function that stops the renewal. */
-export function startResponderCertificates(options: RequestPorts & { readonly folder: string }): () => void {
+export function startResponderCertificates(
+  options: CertificateIssuerPorts & { readonly folder: string },
+): () => void {
   const { ports, models, node, folder, nowMs } = options;
   /** Excludes an offline root. */
   const activeCas = () =>

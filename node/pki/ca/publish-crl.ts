@@ -46,17 +46,17 @@ export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boo
   return issued;
 }
 
-/** `goesOffline`: the CA's key is about to be taken offline. */
+/** `isGoingOffline`: the CA's key is about to be taken offline. */
 export async function ensureCrl(
   ports: CaPorts,
   authorityId: string,
   meta: CommandMeta,
-  goesOffline?: true,
+  isGoingOffline?: true,
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
     const ca = await readCa(ports, authorityId);
     if (!ca) return false;
-    const { crl, crlIsDue, keyIsAway: isKeyOffline = goesOffline } = ca.state;
+    const { crl, crlIsDue, keyIsAway: isKeyOffline = isGoingOffline } = ca.state;
     const renewBeforeMs = isKeyOffline ? OFFLINE_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.

@@ -14,8 +14,8 @@ import {
   acceptsOrders,
   findIssuerForUser,
   findPendingIssuer,
+  findUnavailableIssuers,
   prefetchDirectoryData,
-  unavailableIssuers,
 } from './external-orders.ts';
 
 export interface ExternalOrders {
@@ -26,8 +26,8 @@ export interface ExternalOrders {
 /** The next step for a user who still has an old certificate. */
 export type ReissueRoute = {
   readonly user: EnrolledUser;
-} /** `keepsOrdered`: the external CA's new certificate is only for signing. */ & (
-  | { readonly kind: 'built-in'; readonly keepsOrdered: boolean }
+} /** `keepExternalCertificate`: the external CA's new certificate is only for signing. */ & (
+  | { readonly kind: 'built-in'; readonly keepExternalCertificate: boolean }
   /** Without an issuer, the certificate has arrived and only needs to be activated. */
   | { readonly kind: 'order'; readonly issuer: ExternalIssuer | null }
   | { readonly kind: 'ordered' }
@@ -45,7 +45,7 @@ export async function planRoutes(
     ports,
     users.map(({ address }) => address),
   );
-  const unavailable = unavailableIssuers(ports.models, ports.nowMs());
+  const unavailable = findUnavailableIssuers(ports.models, ports.nowMs());
   return users.map((user) => planRoute(ports, user, startedAt, unavailable));
 }
 
@@ -64,11 +64,13 @@ function planRoute(
       return { user, kind: 'failed', reason: 'the new certificate was revoked' };
     if (certificate.facts.notBefore > nowMs()) return { user, kind: 'ordered' };
     const isInUse = user.smime?.signature.certificate === latest.sha256;
-    return isInUse ? { user, kind: 'built-in', keepsOrdered: true } : { user, kind: 'order', issuer: null };
+    return isInUse
+      ? { user, kind: 'built-in', keepExternalCertificate: true }
+      : { user, kind: 'order', issuer: null };
   }
   if (findPendingIssuer(models, address)) return { user, kind: 'ordered' };
   const issuer = findIssuerForUser(ports, user);
-  if (issuer === null) return { user, kind: 'built-in', keepsOrdered: false };
+  if (issuer === null) return { user, kind: 'built-in', keepExternalCertificate: false };
   const request = models.externalIssuing.getRequest(address);
   const isRefused = request.status === 'refused' && request.at >= startedAt;
   if (isRefused && findIssuerForRequest(models.externalIssuing.issuers, address, request))
@@ -78,7 +80,7 @@ function planRoute(
   return { user, kind: 'order', issuer };
 }
 
-/** Returns why the user's route has not advanced, or null. The CA's response is read from the log by `planRoutes`. */
+/** Returns the reason that no progress was made, or null. The CA's response is read from the log by `planRoutes`. */
 export async function placeReissueOrder(
   { ports, settings }: ExternalOrders,
   { user: { address } }: ReissueRoute,
@@ -89,7 +91,7 @@ export async function placeReissueOrder(
   await ports.waitForModels();
   const user = models.users.findEnrolled(address);
   // The previous order may have reached the limit, or found the CA unavailable.
-  const route = user && planRoute(ports, user, startedAt, unavailableIssuers(models, ports.nowMs()));
+  const route = user && planRoute(ports, user, startedAt, findUnavailableIssuers(models, ports.nowMs()));
   if (route?.kind !== 'order') return null;
   if (route.issuer === null) {
     await activateCertificate(ports, address, meta);
@@ -99,7 +101,7 @@ export async function placeReissueOrder(
       models.externalIssuing.findLatestCertificate(address)?.sha256;
     return isInUse ? null : 'the new certificate cannot be used';
   }
-  const subject = { address, name: route.user.name, keepsRefusedKey: false };
+  const subject = { address, name: route.user.name, reuseRejectedKey: false };
   const result = await requestFromIssuer(ports, settings, route.issuer, subject, meta);
   return result.kind === 'not-possible' && result.refusal !== 'order-limit' ? result.refusal : null;
 }

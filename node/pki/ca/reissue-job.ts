@@ -48,7 +48,7 @@ export interface ReissuePorts {
   readonly certificateAuthority: Pick<CertificateAuthority, 'enrol' | 'ensureCrl'>;
   readonly models: ReadModels;
   readonly external: ExternalOrders;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
   readonly node: string;
   readonly nowMs: () => number;
   /** Resolves after the delay, or when the process stops. */
@@ -63,53 +63,53 @@ const certificateIds = (smime: SmimeKeys | null): string[] =>
 /** The returned function performs one unit of work, and returns false if there is nothing to do now. */
 export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
   const { ledger, certificateAuthority, models, feed, nowMs } = ports;
-  const attempts = new Map<string, { count: number; why: string }>();
-  let begunAt = 0;
+  const attempts = new Map<string, { count: number; reason: string }>();
+  let startedAt = 0;
 
-  const meta = (): CommandMeta => ({
+  const createMeta = (): CommandMeta => ({
     requestId: randomUUID(),
     actor: `node/${ports.node}`,
     reason: 'bulk certificate reissue',
     atMs: nowMs(),
   });
   const submit = (command: ReissueCommand) =>
-    execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
+    execute(ledger, reissueDecider, REISSUE_STREAM, command, createMeta());
 
   return async () => {
     const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
     if (reissue.status !== 'running') return false;
-    if (begunAt !== reissue.begunAt) attempts.clear();
-    begunAt = reissue.begunAt;
-    await feed.reached((await ledger.head()).position);
+    if (startedAt !== reissue.begunAt) attempts.clear();
+    startedAt = reissue.begunAt;
+    await feed.waitForPosition((await ledger.head()).position);
     const { plan, people } = reissue;
-    const pending = [...usersToReissue(models, plan.scope, begunAt, issuedAt)];
-    const routes = await planRoutes(ports.external, pending, begunAt);
+    const pending = [...usersToReissue(models, plan.scope, startedAt, issuedAt)];
+    const routes = await planRoutes(ports.external, pending, startedAt);
     for (const route of routes)
       if (route.kind === 'failed')
-        attempts.set(route.user.address, { count: ATTEMPTS_MAX, why: route.reason });
-    const next = routes.filter(({ user }) => (attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX);
-    const done = people - pending.length;
-    if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
+        attempts.set(route.user.address, { count: ATTEMPTS_MAX, reason: route.reason });
+    const remaining = routes.filter(({ user }) => (attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX);
+    const doneCount = people - pending.length;
+    if (remaining.length > 0 && !reissue.isFirstStageDone && doneCount >= (plan.first ?? 0)) {
       await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
       return false;
     }
-    if (next.length > 0) {
-      const startedCount = done + next.filter(({ kind }) => kind === 'ordered').length;
-      const batchLimit = reissue.firstIsDone
+    if (remaining.length > 0) {
+      const startedCount = doneCount + remaining.filter(({ kind }) => kind === 'ordered').length;
+      const batchLimit = reissue.isFirstStageDone
         ? BATCH_SIZE
         : Math.min(BATCH_SIZE, (plan.first ?? 0) - startedCount);
-      const ready = next.filter(({ kind }) => kind === 'built-in' || kind === 'order');
+      const ready = remaining.filter(({ kind }) => kind === 'built-in' || kind === 'order');
       const batch = ready.slice(0, Math.max(0, batchLimit));
       await issueBatch(reissue, batch);
       return batch.length > 0;
     }
-    if (plan.revoke !== 'never' && (await revokeOld(reissue, pending))) return true;
-    await certificateAuthority.ensureCrl(meta());
+    if (plan.revoke !== 'never' && (await revokeOldCertificates(reissue, pending))) return true;
+    await certificateAuthority.ensureCrl(createMeta());
     const failed = pending.map(
-      ({ address }): ReissueFailure => ({ address, why: attempts.get(address)?.why ?? '' }),
+      ({ address }): ReissueFailure => ({ address, why: attempts.get(address)?.reason ?? '' }),
     );
     const reported = failed.slice(0, REPORTED_FAILURES_MAX);
-    await submit({ type: 'EndReissue', done, failed: reported, cancelled: false, at: nowMs() });
+    await submit({ type: 'EndReissue', done: doneCount, failed: reported, cancelled: false, at: nowMs() });
     return false;
   };
 
@@ -117,17 +117,24 @@ export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
     const startMs = nowMs();
     const before = new Map(batch.map(({ user: { address, smime } }) => [address, smime]));
     const recordAttempt = async (address: string, outcome: Promise<string | null>): Promise<void> => {
-      const why = await outcome.catch((error: Error) => error.message);
-      if (why === null) attempts.delete(address);
-      else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, why });
+      const reason = await outcome.catch((error: Error) => error.message);
+      if (reason === null) attempts.delete(address);
+      else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, reason });
     };
     await Promise.all(
       batch.map(async (route) => {
         if (route.kind !== 'built-in') return;
-        const { user, keepsOrdered } = route;
+        const { user, keepExternalCertificate } = route;
         const { address, name } = user;
-        const reissue = { before: begunAt, keepKeys: plan.keepKeys && !keepsOrdered, keepsOrdered };
-        const enrolled = certificateAuthority.enrol({ address, name, atFirstNeed: true, reissue }, meta());
+        const reissue = {
+          before: startedAt,
+          keepKeys: plan.keepKeys && !keepExternalCertificate,
+          keepExternalCertificate,
+        };
+        const enrolled = certificateAuthority.enrol(
+          { address, name, isOnDemand: true, reissue },
+          createMeta(),
+        );
         await recordAttempt(
           address,
           enrolled.then((result) => (result.kind === 'done' ? null : result.refusal)),
@@ -136,32 +143,38 @@ export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
     );
     for (const route of batch)
       if (route.kind === 'order')
-        await recordAttempt(route.user.address, placeReissueOrder(ports.external, route, begunAt, meta()));
+        await recordAttempt(
+          route.user.address,
+          placeReissueOrder(ports.external, route, startedAt, createMeta()),
+        );
     if (plan.revoke === 'at-once') {
-      await feed.reached((await ledger.head()).position);
+      await feed.waitForPosition((await ledger.head()).position);
       // A certificate that an external CA replaces later is revoked at the end.
       const old = [...before].flatMap(([address, smime]) => {
         const inUse = certificateIds(models.users.findEnrolled(address)?.smime ?? smime);
         const ordered = models.externalIssuing.findLatestCertificate(address);
-        if (ordered && ordered.at >= begunAt) inUse.push(ordered.sha256);
+        if (ordered && ordered.at >= startedAt) inUse.push(ordered.sha256);
         return certificateIds(smime).filter((sha256) => !inUse.includes(sha256));
       });
       const certificates = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
       const unrevoked = certificates.filter(({ status }) => status === 'known');
-      await revokeMany(ports.ca, unrevoked, plan.reason, meta());
+      await revokeMany(ports.ca, unrevoked, plan.reason, createMeta());
     }
     if (plan.perMinute === null) return;
     await ports.wait(Math.max(0, (batch.length * MINUTE_MS) / plan.perMinute - (nowMs() - startMs)));
   }
 
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
-  async function revokeOld({ plan }: RunningReissue, failed: readonly EnrolledUser[]): Promise<boolean> {
+  async function revokeOldCertificates(
+    { plan }: RunningReissue,
+    failed: readonly EnrolledUser[],
+  ): Promise<boolean> {
     const skipped = new Set(failed.map(({ address }) => address));
     const old = [
-      ...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt),
-      ...orderedCertificatesToRevoke(models, plan.scope, begunAt, nowMs()),
+      ...certificatesToRevoke(models, plan.scope, startedAt, nowMs(), issuedAt),
+      ...orderedCertificatesToRevoke(models, plan.scope, startedAt, nowMs()),
     ].filter(({ facts }) => !facts.addresses.some((address) => skipped.has(address)));
-    await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, meta());
+    await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, createMeta());
     return old.length > 0;
   }
 }

@@ -11,7 +11,7 @@ import { type CommandMeta, errorCode, isLogUnavailable, metaForStep } from '#nod
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
-import { currentSmimeKeys, isIssuerRevoked } from './certified-keys.ts';
+import { isIssuerRevoked, selectCurrentSmimeKeys } from './certified-keys.ts';
 import type { CompanyKeyPorts } from './company-key.ts';
 import { countPostQuantum } from './effective-profile.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
@@ -31,7 +31,7 @@ export async function renewOpenPgpKeys(
   onFailure: (address: string, reason: string) => void,
 ): Promise<number> {
   let renewed = 0;
-  for (const { address, openPgp } of [...models.users.people()]) {
+  for (const { address, openPgp } of [...models.users.listEnrolledUsers()]) {
     if (renewed >= OPENPGP_KEYS_MAX) break;
     if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
     const key = models.ownKeys.get(openPgp.keyId);
@@ -68,7 +68,7 @@ export async function renewUserCertificates(
   for (const { domain } of models.users.domains()) {
     postQuantum.set(domain, await countPostQuantum(ports, domain));
   }
-  for (const { address, name, smime } of [...models.users.people()]) {
+  for (const { address, name, smime } of [...models.users.listEnrolledUsers()]) {
     if (renewed >= USERS_MAX) break;
     const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
@@ -77,9 +77,9 @@ export async function renewUserCertificates(
       smime.notAfter < at + RENEW_BEFORE_MS ||
       (signingCertificate && isIssuerRevoked(models, signingCertificate));
     if (!isDue && requested === 0) continue;
-    const current = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
+    const current = selectCurrentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
     if (current && (current.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
-    const request = { address, name, atFirstNeed: true };
+    const request = { address, name, isOnDemand: true };
     const reason = await ca.enrol(request, { ...meta, requestId: randomUUID() }).then(
       (result) => (result.kind === 'done' ? null : result.refusal),
       (error: Error) => error.message,
@@ -93,7 +93,7 @@ export async function renewUserCertificates(
 /** Creates the next intermediate CA in good time. If the root is offline or external, an alert is raised instead. */
 export async function renewIntermediateCas(
   ports: CaPorts,
-  ca: Pick<CertificateAuthority, 'createIssuing'>,
+  ca: Pick<CertificateAuthority, 'createIssuingCa'>,
   meta: CommandMeta,
 ): Promise<readonly CaPurpose[]> {
   const root = await readCa(ports);
@@ -106,7 +106,7 @@ export async function renewIntermediateCas(
     // A root that expires no later cannot issue a longer-lived CA.
     if (notAfter >= meta.atMs + CA_RENEW_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
     try {
-      await ca.createIssuing(purpose, { ...meta, requestId: randomUUID() });
+      await ca.createIssuingCa(purpose, { ...meta, requestId: randomUUID() });
       renewed.push(purpose);
     } catch (error) {
       if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.

@@ -44,13 +44,13 @@ export async function revokeCertificate(
       // The CA's stream orders all its revocations and CRLs.
       const { serial, notAfter } = certificate.facts;
       const command = { type: 'RevokeSerial', serial, reason, notAfter, at: meta.atMs } as const;
-      const listed = caDecider.decide(command, issuingCa.state);
-      const events = listed.kind === 'accepted' ? listed.events : [];
-      const authority = caStream(issuingCa.facts.authorityId);
+      const caDecision = caDecider.decide(command, issuingCa.state);
+      const events = caDecision.kind === 'accepted' ? caDecision.events : [];
+      const issuerStream = caStream(issuingCa.facts.authorityId);
       drafts.push(
-        ...events.map((event, i) => toNewEvent(caDecider, authority, event, meta, drafts.length + i)),
+        ...events.map((event, i) => toNewEvent(caDecider, issuerStream, event, meta, drafts.length + i)),
       );
-      expected = { stream: authority, version: issuingCa.version };
+      expected = { stream: issuerStream, version: issuingCa.version };
     }
     if (await tryAppend(ports.ledger, drafts, expected, attempt)) return { kind: 'done' };
   }
@@ -86,9 +86,9 @@ async function revokeBatch(
   for (let attempt = 0; ; attempt++) {
     const issuingCa = await readCa(ports, authorityId);
     const serials = certificates.map(({ facts: { serial, notAfter } }) => ({ serial, notAfter }));
-    const listed =
+    const caDecision =
       issuingCa && caDecider.decide({ type: 'RevokeSerials', serials, reason, at }, issuingCa.state);
-    const events = listed?.kind === 'accepted' ? listed.events : [];
+    const events = caDecision?.kind === 'accepted' ? caDecision.events : [];
     const drafts = [
       ...events.map((event, i) => toNewEvent(caDecider, stream, event, meta, i)),
       ...certificates.map(({ facts }, i) =>

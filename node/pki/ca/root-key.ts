@@ -94,7 +94,7 @@ export async function lendRootKey(
   if (!(await fileContainsKey(ports, root, { p12, password }))) return refused('another-key');
   // Record first, so that the key is never available without a record.
   await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
-  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LOAN_MS });
+  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, durationMs: LOAN_MS });
   await ensureCrls(ports, metaForStep(meta, 'lists'));
   return { kind: 'done', value: until };
 }

@@ -20,7 +20,7 @@ import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-r
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
-import { ensureRootCa, subordinateName } from './ca-hierarchy.ts';
+import { buildSubordinateName, ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
@@ -36,7 +36,7 @@ export async function requestCa(ports: CaPorts, settings: CaSettings, meta: Comm
   const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
   const request = await writeCertificateRequest(
     {
-      subject: writeCaName(subordinateName(root.certificate, `Issuing ${number}`)),
+      subject: writeCaName(buildSubordinateName(root.certificate, `Issuing ${number}`)),
       publicKey,
       extensions: subordinateExtensions('people'),
     },

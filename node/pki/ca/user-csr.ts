@@ -30,7 +30,7 @@ export type UserCsrResult =
   | { readonly kind: 'done'; readonly request: Uint8Array }
   | { readonly kind: 'refused'; readonly refusal: UserRefusal | 'not-our-domain' };
 
-export async function requestForUser(
+export async function requestUserCertificate(
   ports: CaPorts,
   settings: CaSettings,
   user: { readonly address: string; readonly name: string },

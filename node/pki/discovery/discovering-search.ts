@@ -41,7 +41,7 @@ interface Lookup {
 }
 
 /** The name of this source, if it may be queried for the address. */
-export const discoverySources = (models: ReadModels, address: string): string[] =>
+export const listDiscoverySources = (models: ReadModels, address: string): string[] =>
   isDiscoverable(models, address) && !matchesAny(models.keySearch.search.never, address)
     ? [DISCOVERY_SOURCE]
     : [];
@@ -49,12 +49,12 @@ export const discoverySources = (models: ReadModels, address: string): string[] 
 export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): PartnerKeySearch {
   const { models, node, nowMs } = ports;
   const lookups = boundedCache<Lookup>(DOMAINS_MAX);
-  const acceptedStatement = (domain: string) => models.discoveredDomains.getState(domain)?.accepted;
+  const getAcceptedStatement = (domain: string) => models.discoveredDomains.getState(domain)?.accepted;
 
   function getCachedLookup(domain: string): Lookup | null {
     const lookup = lookups.get(domain);
     if (!lookup || lookup.state === 'running') return lookup ?? null;
-    return lookup.untilMs > nowMs() && lookup.issued === acceptedStatement(domain)?.issued ? lookup : null;
+    return lookup.untilMs > nowMs() && lookup.issued === getAcceptedStatement(domain)?.issued ? lookup : null;
   }
 
   async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
@@ -78,7 +78,7 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
 
   function start(domain: string): Lookup {
     const failure = discover(domain, () => lookup).then((failureReason) => {
-      const { keys, issued } = acceptedStatement(domain) ?? {};
+      const { keys, issued } = getAcceptedStatement(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
       lookup.untilMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);
       lookup.issued = issued;
@@ -92,23 +92,23 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
 
   async function queryDomain(domain: string, timeoutMs: number): Promise<LookupResult> {
     const lookup = getCachedLookup(domain) ?? start(domain);
-    const hasKeys = (): boolean => (acceptedStatement(domain)?.keys.length ?? 0) > 0;
+    const hasKeys = (): boolean => (getAcceptedStatement(domain)?.keys.length ?? 0) > 0;
     await withTimeout(lookup.failure, hasKeys() ? Math.min(timeoutMs, REFRESH_WAIT_MS) : timeoutMs);
     if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
     return {
-      kind: 'silent',
+      kind: 'unavailable',
       reason: (lookup.state === 'failed' && (await lookup.failure)) || 'no answer in time',
     };
   }
 
-  const dueSources = (address: string): string[] =>
-    discoverySources(models, address).filter(() => getCachedLookup(domainOf(address))?.state !== 'done');
+  const listDueDiscoverySources = (address: string): string[] =>
+    listDiscoverySources(models, address).filter(() => getCachedLookup(domainOf(address))?.state !== 'done');
 
   return {
     ...search,
     listDueSources: (address, methods) => [
       ...search.listDueSources(address, methods),
-      ...dueSources(address),
+      ...listDueDiscoverySources(address),
     ],
     query: (source, address, timeoutMs) =>
       source === DISCOVERY_SOURCE
@@ -116,12 +116,12 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
         : search.query(source, address, timeoutMs),
     getSummary(address) {
       const summary = isDiscoverable(models, address) ? lookups.get(domainOf(address))?.summary : null;
-      const others = search.getSummary(address);
-      return summary ? joinReasons([others, summary].filter((part) => part !== '')) : others;
+      const otherSummary = search.getSummary(address);
+      return summary ? joinReasons([otherSummary, summary].filter((part) => part !== '')) : otherSummary;
     },
     async hasNewKeys(address, methods) {
       const before = findDiscoveredDomain(models, address)?.accepted;
-      if (dueSources(address).length > 0)
+      if (listDueDiscoverySources(address).length > 0)
         await queryDomain(domainOf(address), models.keySearch.search.waitMs);
       const after = findDiscoveredDomain(models, address)?.accepted;
       return (after !== before && after?.keys.length !== 0) || search.hasNewKeys(address, methods);

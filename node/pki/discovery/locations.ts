@@ -29,19 +29,19 @@ export function formatKeyDocument({ text, keys }: DomainPublication): string {
   return [`${text}\n`, ...blocks].join('\n');
 }
 
-const txtLine = (domain: string, text: string): string =>
+const formatTxtLine = (domain: string, text: string): string =>
   `${recordName(domain)}. 3600 IN TXT ${formatZoneRecord(text)}`;
 
 /** The zone file line that announces the HTTPS document. It never changes. */
-export const pointerLine = (domain: string): string => txtLine(domain, HTTPS_POINTER);
+export const formatPointerLine = (domain: string): string => formatTxtLine(domain, HTTPS_POINTER);
 
 /** The zone file lines that publish the statement and its keys in a signed zone. */
-export const dnssecLines = (domain: string, { text, keys }: DomainPublication): string[] => [
-  txtLine(domain, text),
-  ...keys.map((key) => keyLine(domain, key)),
+export const formatDnssecLines = (domain: string, { text, keys }: DomainPublication): string[] => [
+  formatTxtLine(domain, text),
+  ...keys.map((key) => formatKeyLine(domain, key)),
 ];
 
-function keyLine(domain: string, { technology, bytes }: DomainKey): string {
+function formatKeyLine(domain: string, { technology, bytes }: DomainKey): string {
   const binary = Buffer.from(fromBase64Url(bytes));
   const data =
     technology === 'smime'

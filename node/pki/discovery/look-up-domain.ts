@@ -3,7 +3,7 @@ import type { VerifiedStatement } from '#domain/pki/discovery/discovered-domain.
 import { HTTPS_POINTER, isDiscoveryRecord, isWithdrawal } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { queryDane } from '#node/pki/key-search/sources.ts';
-import { TXT } from '#node/platform/fetch/dns-query.ts';
+import { TXT_RECORD_TYPE } from '#node/platform/fetch/dns-query.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';
 import { readStatement, resolveStatementKeys } from './verify-statement.ts';
@@ -36,7 +36,7 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
   const name = recordName(domain);
   if (domain.startsWith('[') || name.length > DNS_NAME_CHARS_MAX) return { dnssec: NONE, https: NONE };
   const response = await ports.fetch
-    .askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS })
+    .lookUpDns({ name, type: TXT_RECORD_TYPE, timeoutMs: TIMEOUT_MS })
     .catch(({ message }: Error) => ({ kind: 'failed', detail: message }) as const);
   if (response.kind !== 'ok') {
     const result: ChannelResult = { kind: 'failed', reason: `${name}: ${response.detail}` };

@@ -12,7 +12,7 @@ import type { DomainLookup } from './look-up-domain.ts';
 
 export interface RecordPorts {
   readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }
 
@@ -31,6 +31,6 @@ export async function recordLookup(
     const command = { type: 'ObserveStatement', statement, at: meta.atMs } as const;
     const stream = discoveredDomainStream(domain);
     await execute(ledger, discoveredDomainDecider, stream, command, metaForStep(meta, statement.via));
-    await feed.reached((await ledger.head()).position);
+    await feed.waitForPosition((await ledger.head()).position);
   }
 }

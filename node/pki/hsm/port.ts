@@ -6,7 +6,7 @@
  * an error: it yields random bytes of the expected length (implicit rejection).
  *
  * The caller chooses each `id` (up to 64 letters, digits, `-`, `_`, `.` and `/`). It identifies a key within its kind,
- * so repeating `make…`, `take…`, `generate` or `importKey` returns the existing key.
+ * so repeating a call that generates or imports a key returns the existing key.
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
@@ -79,7 +79,7 @@ export type ProtectionAttribute = 'CKA_SENSITIVE' | 'CKA_WRAP_WITH_TRUSTED';
 /** What a token rejects in the template of a sealing key. */
 export interface SealingLimit {
   /** `share`: it accepts only a key that is not extractable, and so cannot pass the key to another token. */
-  readonly to: 'seal' | 'share';
+  readonly operation: 'seal' | 'share';
   /** The attribute (`CKA_…`), or the module's error if no single attribute is the cause. */
   readonly rejected: string;
 }
@@ -117,27 +117,27 @@ export interface HsmPort {
   /** Whether the security officer has marked this key (SubjectPublicKeyInfo) as trusted on this token. */
   isTrusted(request: { publicKey: Uint8Array }): Promise<boolean>;
   /** The protection attribute that this token fails to enforce, tested with a temporary key, or null if it enforces both. */
-  ignoredGuard(request: Record<never, never>): Promise<ProtectionAttribute | null>;
+  findUnenforcedProtection(request: Record<never, never>): Promise<ProtectionAttribute | null>;
   /** Tested with temporary keys. Null if the token accepts the whole template. */
-  sealingLimit(request: Record<never, never>): Promise<SealingLimit | null>;
+  findSealingLimit(request: Record<never, never>): Promise<SealingLimit | null>;
   /**
    * Generates an AES-256 key that can leave the token only when wrapped with a trusted key, or not at all if the token
    * rejects CKA_WRAP_WITH_TRUSTED.
    */
-  makeSealingKey(request: { id: string }): Promise<void>;
+  generateSealingKey(request: { id: string }): Promise<void>;
   /** Ids of the sealing keys on this token. */
   sealingKeys(request: Record<never, never>): Promise<string[]>;
   /** The result is bound to `name` and cannot be opened under another. */
   seal(request: { id: string; name: string; secret: Uint8Array }): Promise<Uint8Array>;
   /** Rejects with `malformed` unless it was sealed with this key under this name. */
   open(request: { id: string; name: string; sealed: Uint8Array }): Promise<Uint8Array>;
-  /** Wraps the key for another token, whose `wrappingKey` is `forKey`. */
-  wrapSealingKey(request: { id: string; forKey: Uint8Array }): Promise<Uint8Array>;
+  /** Wraps the key for another token, whose `wrappingKey` is `recipientKey`. */
+  wrapSealingKey(request: { id: string; recipientKey: Uint8Array }): Promise<Uint8Array>;
   /**
    * Imports a key that was wrapped for this token's `wrappingKey`; otherwise rejects with `malformed`. Delete `wrapped`
    * afterwards: anyone who has it and this token's PIN can unwrap it again as an unprotected key.
    */
-  takeSealingKey(request: { id: string; wrapped: Uint8Array }): Promise<void>;
+  importSealingKey(request: { id: string; wrapped: Uint8Array }): Promise<void>;
   /** Permanent and idempotent. */
   removeSealingKey(request: { id: string }): Promise<void>;
 

@@ -13,13 +13,13 @@ export type LookupResult =
       readonly kind: 'answered';
       readonly found: FoundKeys;
       /** Why the domain is assumed to have no Web Key Directory. */
-      readonly note?: string;
+      readonly noDirectoryReason?: string;
       /** Why part of the lookup failed. There may be more keys. */
-      readonly incomplete?: string;
+      readonly incompleteReason?: string;
     }
-  /** `silent`: a temporary failure. `refused`: the configuration must be changed. */
+  /** `unavailable`: a temporary failure. `refused`: the configuration must be changed. */
   | {
-      readonly kind: 'silent' | 'refused';
+      readonly kind: 'unavailable' | 'refused';
       readonly reason: string;
       readonly retryAtMs?: number;
       /** The server may well answer other requests. */
@@ -46,7 +46,7 @@ export const openPgpResult = (bytes: Uint8Array): LookupResult => ({
 });
 
 export function toFailedLookup({ kind, detail }: FetchFailure): LookupResult {
-  return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', reason: detail };
+  return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'unavailable', reason: detail };
 }
 
 export function httpStatusFailure({
@@ -57,7 +57,7 @@ export function httpStatusFailure({
   retryAtMs?: number;
 }): LookupResult {
   return {
-    kind: 'silent',
+    kind: 'unavailable',
     reason: `HTTP status ${status}`,
     ...(retryAtMs !== undefined && { retryAtMs }),
     ...(status === 500 && retryAtMs === undefined && { isIsolated: true }),

@@ -14,7 +14,7 @@ import { type KeySource, selectKeySources } from '#domain/pki/partners/key-searc
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
@@ -61,7 +61,7 @@ export interface PartnerKeySearch {
   /** Fetches a known OpenPGP key from the sources that are due; returns only what has changed since the last time. */
   refresh(fingerprint: string, addresses: readonly string[]): Promise<RefreshedKey[]>;
   /**
-   * Returns `silent` (a temporary failure) after `timeoutMs`; a late result is kept for the next message.
+   * Returns `unavailable` (a temporary failure) after `timeoutMs`; a late result is kept for the next message.
    * The same result is returned until `markUsed` is called, because a message that is retried needs it again.
    */
   query(source: string, address: string, timeoutMs: number): Promise<LookupResult>;
@@ -101,9 +101,11 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     const { waitMs } = searchSettings();
     const lookup = { fetch, address, fingerprint, timeoutMs: REQUEST_MS };
     const query = source.kind === 'wkd' ? queryWkd(lookup) : querySource(source, keys, lookup);
-    const running = query.catch((error: Error): LookupResult => ({ kind: 'silent', reason: error.message }));
+    const running = query.catch(
+      (error: Error): LookupResult => ({ kind: 'unavailable', reason: error.message }),
+    );
     if ((await withTimeout(running, waitMs)) === null)
-      updatePause(rateLimitKey, { kind: 'silent', reason: `no answer within ${waitMs} ms` });
+      updatePause(rateLimitKey, { kind: 'unavailable', reason: `no answer within ${waitMs} ms` });
     const response = await running;
     updatePause(rateLimitKey, response);
     return response;
@@ -113,8 +115,11 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     // Requests that were already in flight do not cancel a `Retry-After`.
     const pause = paused.get(server);
     if (pause?.failure.retryAtMs !== undefined && pause.untilMs > nowMs()) return;
-    if (response.kind === 'silent' && !response.isIsolated)
-      setBounded(paused, server, { untilMs: retryTime(nowMs(), response.retryAtMs), failure: response });
+    if (response.kind === 'unavailable' && !response.isIsolated)
+      setBounded(paused, server, {
+        untilMs: computeRetryTime(nowMs(), response.retryAtMs),
+        failure: response,
+      });
     else paused.delete(server);
   }
 
@@ -132,9 +137,9 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     if (previous && previous.untilMs > nowMs()) return previous;
     const response = request(source, address).then((result) => {
       entry.summary = describeResult(source.name, result);
-      if (result.kind !== 'answered') entry.untilMs = retryTime(nowMs(), result.retryAtMs);
-      else if (result.incomplete) entry.untilMs = retryTime(nowMs());
-      else entry.untilMs = nowMs() + (result.note ? NO_DIRECTORY_MS : CACHE_MS);
+      if (result.kind !== 'answered') entry.untilMs = computeRetryTime(nowMs(), result.retryAtMs);
+      else if (result.incompleteReason) entry.untilMs = computeRetryTime(nowMs());
+      else entry.untilMs = nowMs() + (result.noDirectoryReason ? NO_DIRECTORY_MS : CACHE_MS);
       if (isComplete(result) && !hasKeys(result)) entry.response = null;
       return result;
     });
@@ -160,8 +165,8 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     const response = await request(source, address, byFingerprint ? fingerprint : undefined);
     if (
       response.kind !== 'answered' ||
-      response.note ||
-      (response.incomplete && response.found.openPgp.length === 0)
+      response.noDirectoryReason ||
+      (response.incompleteReason && response.found.openPgp.length === 0)
     ) {
       // Back off: with few keys, each gets its turn every few seconds.
       const { keysDigest = '', failures = 0 } = previous ?? {};
@@ -200,7 +205,7 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
       if (!entry.response) return NOT_FOUND; // Another message has used the result meanwhile.
       const waitMs = paused.has(serverKey(source, address)) ? Math.min(timeoutMs, RETRY_WAIT_MS) : timeoutMs;
       const response = await withTimeout(entry.response, waitMs, () => ({
-        kind: 'silent',
+        kind: 'unavailable',
         reason: 'no answer in time',
       }));
       if (response.kind === 'answered') entry.keysDigest = digestKeys(response);
@@ -212,10 +217,10 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
       if (entry?.summary.code !== 'lookup.found') return;
       entry.response = null;
       if (problem === undefined) return;
-      const failure = { kind: 'silent', reason: problem } as const;
+      const failure = { kind: 'unavailable', reason: problem } as const;
       entry.response = Promise.resolve(failure);
       entry.summary = describeResult(name, failure);
-      entry.untilMs = retryTime(nowMs());
+      entry.untilMs = computeRetryTime(nowMs());
       entry.keysDigest = ''; // The same response must be read again, or it would pass as "no key".
     },
     getSummary(recipient) {
@@ -226,14 +231,14 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     },
     async hasNewKeys(recipient, methods) {
       const address = baseAddress(recipient);
-      const lookup = dueSources(address, methods).map(async (source) => {
+      const lookups = dueSources(address, methods).map(async (source) => {
         const entry = startLookup(source, address);
         const response = entry.response && (await withTimeout(entry.response, searchSettings().waitMs));
         const isNew = response !== null && hasKeys(response) && digestKeys(response) !== entry.keysDigest;
         if (!isNew && response && isComplete(response)) entry.response = null;
         return isNew;
       });
-      return (await Promise.all(lookup)).some(Boolean);
+      return (await Promise.all(lookups)).some(Boolean);
     },
   };
 }
@@ -255,13 +260,15 @@ function digestKeys(response: LookupResult): string {
   return hash.digest('base64');
 }
 
-const isComplete = (response: LookupResult): boolean => response.kind === 'answered' && !response.incomplete;
+const isComplete = (response: LookupResult): boolean =>
+  response.kind === 'answered' && !response.incompleteReason;
 
 function describeResult(source: string, response: LookupResult): Message {
   if (response.kind !== 'answered') return reason('lookup.failed', { source, detail: response.reason });
-  if (response.incomplete) return reason('lookup.incomplete', { source, detail: response.incomplete });
+  if (response.incompleteReason)
+    return reason('lookup.incomplete', { source, detail: response.incompleteReason });
   if (hasKeys(response)) return reason('lookup.found', { source });
-  return response.note
-    ? reason('lookup.notFoundBecause', { source, detail: response.note })
+  return response.noDirectoryReason
+    ? reason('lookup.notFoundBecause', { source, detail: response.noDirectoryReason })
     : reason('lookup.notFound', { source });
 }

@@ -5,7 +5,7 @@ import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { resolveSearchBase } from '#node/platform/fetch/directory-base.ts';
-import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
+import { escapeFilterValue } from '#node/platform/fetch/escape-filter-value.ts';
 import type {
   DirectoryEntry,
   DirectorySearch,
@@ -54,19 +54,20 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
   const response = await request(advanced);
   if (
     response.kind === 'ok' ||
-    !(response.isNoName || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
+    !(response.isHostNotFound || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
   ) {
     const result = await toWkdResult(response, advanced, request);
-    if (result.kind !== 'answered' || !result.note) return result;
+    if (result.kind !== 'answered' || !result.noDirectoryReason) return result;
     // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
-    const other = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
+    const wildcardProbe = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
       method: 'HEAD',
       redirects: 'none',
     });
-    if (other.kind === 'ok' || !(other.isNoName || other.code === 'EAI_AGAIN')) return result;
+    if (wildcardProbe.kind === 'ok' || !(wildcardProbe.isHostNotFound || wildcardProbe.code === 'EAI_AGAIN'))
+      return result;
     return {
-      kind: 'silent',
-      reason: `${result.note}, although openpgpkey.${domain} exists`,
+      kind: 'unavailable',
+      reason: `${result.noDirectoryReason}, although openpgpkey.${domain} exists`,
       isIsolated: true,
       refusedBy: result.refusedBy,
     };
@@ -82,7 +83,7 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
 const noDirectory = (detail: string): LookupResult & { kind: 'answered' } => ({
   kind: 'answered',
   found: { certificates: [], openPgp: [] },
-  note: `no Web Key Directory: ${detail}`,
+  noDirectoryReason: `no Web Key Directory: ${detail}`,
 });
 
 async function toWkdResult(response: ExchangeResult, url: string, request: HttpRequest): Promise<WkdResult> {
@@ -120,7 +121,7 @@ const isMarkup = (bytes: Uint8Array): boolean =>
   /^\s*</.test(Buffer.from(bytes.subarray(0, 1024)).toString());
 
 async function toWkdFailure(response: FetchFailure, url: string, request: HttpRequest): Promise<WkdResult> {
-  if (response.isNoName) return NOT_FOUND;
+  if (response.isHostNotFound) return NOT_FOUND;
   if (response.kind === 'timeout') return toFailedLookup(response);
   if (response.kind === 'too-large') return noDirectory(response.detail);
   // Find out whether the host itself failed, or a redirect target.
@@ -183,7 +184,7 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
   if (response.status !== 200) return httpStatusFailure(response);
   return looksLikeOpenPgp(response.bytes)
     ? openPgpResult(response.bytes)
-    : { kind: 'silent', reason: NOT_A_KEY, isIsolated: true };
+    : { kind: 'unavailable', reason: NOT_A_KEY, isIsolated: true };
 }
 
 /** `hkps` is HTTPS on the default port; `hkp` is HTTP on its own port. */
@@ -212,7 +213,7 @@ export function daneName(address: string, technology: 'smime' | 'openpgp'): stri
 
 export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
   const send = (type: number, technology: 'smime' | 'openpgp'): Promise<DnsResult> =>
-    fetch.askDns({ type, name: daneName(address, technology), timeoutMs });
+    fetch.lookUpDns({ type, name: daneName(address, technology), timeoutMs });
   const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, 'openpgp'), send(SMIMEA, 'smime')]);
   const records = [openPgp, smime].map(validatedRecords);
   const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
@@ -221,7 +222,7 @@ export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): P
   return {
     kind: 'answered',
     found: { openPgp: keys, certificates: certificates.flatMap((record) => parseSmimeaRecord(record) ?? []) },
-    ...(failure && { incomplete: failure.detail }),
+    ...(failure && { incompleteReason: failure.detail }),
   };
 }
 
@@ -271,12 +272,12 @@ async function queryLdap(
       names.flatMap((name) => attributes[name] ?? []),
     );
   const found = { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) };
-  const { entries, notAsked: referrals = [] } = response;
+  const { entries, skippedReferrals: referrals = [] } = response;
   if (entries.length > ENTRIES_MAX)
-    return { kind: 'answered', found, incomplete: `more than ${ENTRIES_MAX} entries match` };
+    return { kind: 'answered', found, incompleteReason: `more than ${ENTRIES_MAX} entries match` };
   if (entries.length === 0 && referrals.length > 0) {
-    const incomplete = `the directory refers to ${referrals.join(', ')}: narrow the base, or use a server that has all entries`;
-    return { kind: 'answered', found, incomplete };
+    const incompleteReason = `the directory refers to ${referrals.join(', ')}: narrow the base, or use a server that has all entries`;
+    return { kind: 'answered', found, incompleteReason };
   }
   return { kind: 'answered', found };
 }

@@ -92,12 +92,16 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
       });
       if (await firewallCheck)
         return {
-          kind: 'silent',
+          kind: 'unavailable',
           reason: 'every web server refuses the connection; a firewall may block port 443',
         };
     }
-    if (result.kind === 'answered' && result.note && recent('served').includes(domain))
-      return { kind: 'silent', reason: `${result.note}, although it served keys recently`, isIsolated: true };
+    if (result.kind === 'answered' && result.noDirectoryReason && recent('served').includes(domain))
+      return {
+        kind: 'unavailable',
+        reason: `${result.noDirectoryReason}, although it served keys recently`,
+        isIsolated: true,
+      };
     return result;
   };
 }

@@ -3,7 +3,7 @@
  * certificates and OpenPGP keys that an operator imported, trusted or assigned for the address, and certificates from a
  * company directory. A key that merely arrived in a message does not count, since its owner may no longer have it.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains.
+ * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
 import type { ClientKeys } from '#domain/mail/classify.ts';
@@ -30,26 +30,26 @@ export async function findClientKeys(
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
-  const names = userAddressVariants(models, address);
-  const exact = await selectClientKeys(models, names.slice(0, 1), validator, nowMs);
-  return names.length === 1 || exact.certificate || exact.openPgpKey
+  const addresses = userAddressVariants(models, address);
+  const exact = await selectClientKeys(models, addresses.slice(0, 1), validator, nowMs);
+  return addresses.length === 1 || exact.certificate || exact.openPgpKey
     ? exact
-    : selectClientKeys(models, names, validator, nowMs);
+    : selectClientKeys(models, addresses, validator, nowMs);
 }
 
 async function selectClientKeys(
   models: ReadModels,
-  names: readonly string[],
+  addresses: readonly string[],
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
-  const assigned = names.flatMap((name) => models.keyAssignments.listAssignedKeys(name, false));
-  const certificates = clientCertificates(models, names, assigned);
+  const assigned = addresses.flatMap((name) => models.keyAssignments.listAssignedKeys(name, false));
+  const certificates = listClientCertificates(models, addresses, assigned);
   const certificate =
     certificates.length > 0
       ? await selectEncryptionCertificate(certificates, validator, nowMs)
       : { found: null, reason: NO_CLIENT_KEY };
-  const keys = clientOpenPgpKeys(models, names, assigned);
+  const keys = listClientOpenPgpKeys(models, addresses, assigned);
   const openPgp = keys.length > 0 ? selectEncryptionKey(keys, nowMs) : { found: null, reason: NO_CLIENT_KEY };
   return {
     certificate: certificate.found,
@@ -60,12 +60,12 @@ async function selectClientKeys(
 }
 
 /** Only explicit trust or assignment counts, not a valid path. Certificates from a directory rank below those. */
-function clientCertificates(
+function listClientCertificates(
   models: ReadModels,
-  names: readonly string[],
+  addresses: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownCertificate[] {
-  const byAddress = names.flatMap((name) =>
+  const byAddress = addresses.flatMap((name) =>
     certificatesSeenBy(models, name, models.users.findOrganisation(name)),
   );
   const asTrusted = (sha256: string, since: number): KnownCertificate[] => {
@@ -77,8 +77,8 @@ function clientCertificates(
   const fromAssignments = assigned.flatMap(({ key, since }) =>
     key.startsWith('smime/') ? asTrusted(key.slice('smime/'.length), since) : [],
   );
-  const userAddress = names.find(
-    (name, index) => index === names.length - 1 || models.directory.findPrimaryAddress(name) !== null,
+  const userAddress = addresses.find(
+    (name, index) => index === addresses.length - 1 || models.directory.findPrimaryAddress(name) !== null,
   );
   const listed =
     userAddress === undefined ? [] : models.clientCertificates.listByAddress(userAddress, models.directory);
@@ -93,12 +93,12 @@ function clientCertificates(
   );
 }
 
-function clientOpenPgpKeys(
+function listClientOpenPgpKeys(
   models: ReadModels,
-  names: readonly string[],
+  addresses: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
-  const byAddress = names.flatMap((name) =>
+  const byAddress = addresses.flatMap((name) =>
     partnerKeysSeenBy(models, name, models.users.findOrganisation(name)),
   );
   const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {

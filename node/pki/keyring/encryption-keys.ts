@@ -1,8 +1,8 @@
 /**
  * Selects the certificate or key for encrypting to an external user, or explains why there is none.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains. Its `listAddressVariants` returns an address with
- * and without its subaddress tag.
+ * `models.keyAssignments` holds the keys that operators assigned to addresses and domains. Its
+ * `listAddressVariants` returns an address with and without its subaddress tag.
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -46,13 +46,13 @@ async function findFirstKey(
   const reasons: Reason[] = [];
   let unchecked: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
-    const found = await find(
+    const selection = await find(
       name,
       models.keyAssignments.listAssignedKeys(name, index === variants.length - 1),
     );
-    if (found.found) return found;
-    reasons.push(found.reason);
-    unchecked ??= found.unchecked;
+    if (selection.found) return selection;
+    reasons.push(selection.reason);
+    unchecked ??= selection.unchecked;
   }
   return { found: null, reason: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
 }
@@ -101,8 +101,8 @@ export function findEncryptionCertificate(
     const postQuantum = certificates.filter(({ facts }) =>
       isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki),
     );
-    const found = await selectEncryptionCertificate(postQuantum, validator, nowMs);
-    return found.found ? found : selectEncryptionCertificate(certificates, validator, nowMs);
+    const selection = await selectEncryptionCertificate(postQuantum, validator, nowMs);
+    return selection.found ? selection : selectEncryptionCertificate(certificates, validator, nowMs);
   });
 }
 
@@ -158,12 +158,12 @@ export async function selectEncryptionCertificate(
     const revoked = needsCheck && (await validator.isRevoked(certificate));
     candidates.push({ ...candidate, revoked: candidate.revoked || revoked, certificate });
   }
-  const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => validPaths.has(c.id));
+  const choice = chooseCandidate(candidates, 'encrypt', nowMs, (candidate) => validPaths.has(candidate.id));
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), reason: '' };
-  const isUnchecked = ({ candidate, why }: (typeof choice.unusable)[number]): boolean =>
-    why === 'not-trusted' && failedLookups.has(candidate.id);
+  const isUnchecked = ({ candidate, reason }: (typeof choice.unusable)[number]): boolean =>
+    reason === 'not-trusted' && failedLookups.has(candidate.id);
   const reasons = choice.unusable.map((rejected) =>
-    reason(`unusable.${isUnchecked(rejected) ? 'unchecked' : rejected.why}`, {
+    reason(`unusable.${isUnchecked(rejected) ? 'unchecked' : rejected.reason}`, {
       id: rejected.candidate.id.slice(0, 16),
     }),
   );
@@ -213,7 +213,7 @@ export function selectEncryptionKey(
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => true);
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), reason: '' };
   const reasons = choice.unusable.map((rejected) =>
-    reason(`unusable.${rejected.why}`, { id: rejected.candidate.id.slice(0, 16) }),
+    reason(`unusable.${rejected.reason}`, { id: rejected.candidate.id.slice(0, 16) }),
   );
   return { found: null, reason: reasonList(reasons) };
 }

@@ -22,7 +22,10 @@ interface Chains {
 const cache = new WeakMap<Models['certificates'], Chains>();
 
 /** The direct issuer comes first and the root last. */
-export function knownIssuerChain(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
+export function getKnownIssuerChain(
+  models: Models,
+  certificate: X509Certificate,
+): readonly X509Certificate[] {
   const { authorities, certificates } = models;
   const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;
   let chains = cache.get(certificates);

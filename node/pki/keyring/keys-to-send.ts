@@ -1,7 +1,7 @@
 /**
  * A user's public keys and certificates, with their CAs, for sending to external users.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains.
+ * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -10,7 +10,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { knownIssuerChain } from './issuer-chain.ts';
+import { getKnownIssuerChain } from './issuer-chain.ts';
 import { ensureSigningKeys, type SigningPorts } from './signing-keys.ts';
 
 /** What is attached to a message that sends keys. Empty if the user has none. */
@@ -68,8 +68,8 @@ function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): Key
     models.certificates.listByAddress(name).some(({ facts }) => facts.sha256 === id) ||
     models.ownKeys.listByAddress(name).some(({ facts }) => facts.fingerprint === id);
   const assigned = models.keyAssignments.get(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
-  const others = assigned.filter((id) => !hasDomainAddress(id));
-  const ids = [...new Set([...inUse, ...others])].filter((id) => id !== undefined);
+  const otherAssignedIds = assigned.filter((id) => !hasDomainAddress(id));
+  const ids = [...new Set([...inUse, ...otherAssignedIds])].filter((id) => id !== undefined);
   const certificates = ids.flatMap((id) => {
     const certificate = models.certificates.get(id);
     const isValid =
@@ -85,6 +85,6 @@ function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): Key
 
 /** Appends the issuers, without duplicates. Includes the root, which the recipient has to trust. */
 function withIssuers(own: readonly X509Certificate[], models: ReadModels): X509Certificate[] {
-  const all = [...own, ...own.flatMap((item) => knownIssuerChain(models, item))];
+  const all = [...own, ...own.flatMap((item) => getKnownIssuerChain(models, item))];
   return [...new Map(all.map((item) => [item.sha256, item])).values()];
 }

@@ -1,14 +1,14 @@
 /**
  * The OpenPGP keys that may have signed for an address: its domain gateway's, the external user's and our own users'.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains.
+ * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { partnerKeysSeenBy } from '#projections/upload-trust.ts';
-import { ownOpenPgpKeys } from './own-keys.ts';
+import { listOwnOpenPgpKeys } from './own-keys.ts';
 
 /** The candidate keys, and whether each is trusted. */
 export interface OpenPgpSigners {
@@ -28,7 +28,7 @@ export function findOpenPgpSigners(
   request: { readonly addresses: readonly string[] },
 ): OpenPgpSigners {
   const keys = request.addresses.flatMap((address) => [
-    ...gatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
+    ...listGatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
     // One verdict serves the recipients of all organisations.
     ...partnerKeysSeenBy(models, address, null).map((key) => ({
       publicKey: fromBase64Url(key.facts.publicKey),
@@ -37,7 +37,7 @@ export function findOpenPgpSigners(
       ...(key.status === 'revoked' && { blocked: 'revoked' as const }),
       ...(key.status === 'distrusted' && { blocked: 'not-trusted' as const }),
     })),
-    ...ownOpenPgpKeys(models, address).map((key) => ({
+    ...listOwnOpenPgpKeys(models, address).map((key) => ({
       publicKey: key.publicKey,
       fingerprint: key.fingerprint,
       trusted: true,
@@ -47,7 +47,7 @@ export function findOpenPgpSigners(
 }
 
 /** Keys that name the domain's gateway. `gatewayOf` is set only if they are assigned to the domain or are our own. */
-function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
+function listGatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
   const { keyAssignments } = models;
   const assigned = new Set(keyAssignments.get(domain).keys.map(({ key }) => key));
   const names = [domainKeysAddress(domain), domainSignerAddress(domain)];
@@ -61,8 +61,10 @@ function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys']
         ? { publicKey, fingerprint, trusted: true, gatewayOf: domain }
         : { publicKey, fingerprint, trusted: status === 'trusted' };
     });
-  const ownEntries = ownOpenPgpKeys(models, domainKeysAddress(domain)).map(({ publicKey, fingerprint }) => {
-    return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
-  });
+  const ownEntries = listOwnOpenPgpKeys(models, domainKeysAddress(domain)).map(
+    ({ publicKey, fingerprint }) => {
+      return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
+    },
+  );
   return [...partnerEntries, ...ownEntries];
 }

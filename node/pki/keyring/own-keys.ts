@@ -1,7 +1,7 @@
 /**
  * Our users' keys, as a mail worker needs them to decrypt, sign and verify.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains.
+ * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
 import { domainOf } from '#domain/formats/address/address.ts';
@@ -12,7 +12,7 @@ import { findAssignedKeys, listCertifiedKeys } from '#node/pki/ca/certified-keys
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { knownIssuerChain } from './issuer-chain.ts';
+import { getKnownIssuerChain } from './issuer-chain.ts';
 
 /** One of our certificates and its key. */
 export interface OwnCertificate {
@@ -39,7 +39,7 @@ export function listDecryptionCertificates(
   address: string,
   withDomain = true,
 ): OwnCertificate[] {
-  const assigned = assignedKeys(models, address, 'smime', withDomain).flatMap((sha256) =>
+  const assigned = listAssignedFingerprints(models, address, 'smime', withDomain).flatMap((sha256) =>
     findAssignedKeys(models, sha256, domainOf(address)),
   );
   const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
@@ -53,7 +53,7 @@ export function listDecryptionCertificates(
 const domainKeysOwner = (address: string): string => domainKeysAddress(domainOf(address));
 
 /** Fingerprints of the keys that operators assigned to the address or its domain. */
-function assignedKeys(
+function listAssignedFingerprints(
   { keyAssignments }: ReadModels,
   address: string,
   technology: 'smime' | 'openpgp',
@@ -72,7 +72,7 @@ export function toOwnCertificate(
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
   // The intermediate CAs, which the recipient needs.
-  const intermediates = knownIssuerChain(models, readCertificateCached(certificate)).filter(
+  const intermediates = getKnownIssuerChain(models, readCertificateCached(certificate)).filter(
     (item) => !item.isSelfIssued,
   );
   return { keyId, certificate, chain: intermediates.map(({ der }) => der), encryptionCertificate: null };
@@ -84,15 +84,18 @@ export function listDecryptionOpenPgpKeys(
   address: string,
   withDomain = true,
 ): OwnOpenPgpKey[] {
-  const assigned = assignedKeys(models, address, 'openpgp', withDomain).flatMap(
+  const assigned = listAssignedFingerprints(models, address, 'openpgp', withDomain).flatMap(
     (fingerprint) => models.ownKeys.findByFingerprint(fingerprint) ?? [],
   );
   const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
-  const all = [...names.flatMap((name) => ownOpenPgpKeys(models, name)), ...assigned.map(toOwnOpenPgpKey)];
+  const all = [
+    ...names.flatMap((name) => listOwnOpenPgpKeys(models, name)),
+    ...assigned.map(toOwnOpenPgpKey),
+  ];
   return [...new Map(all.map((key) => [key.keyId, key])).values()];
 }
 
-export function ownOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
+export function listOwnOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
   return models.ownKeys
     .listByAddress(address)
     .filter((key) => key.facts.technology === 'openpgp')

@@ -45,11 +45,11 @@ export function createKeyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
       reason: 'first message to be signed',
       atMs: ports.nowMs(),
     };
-    const request = { address, name, atFirstNeed: true };
+    const request = { address, name, isOnDemand: true };
     if (method === 'smime') await ports.certificateAuthority.enrol(request, meta);
     else await provisionOpenPgpKey(ports, { ...request, language: domain.settings.language }, meta);
     const { position } = await ports.ledger.head();
-    await ports.feed.reached(position);
+    await ports.feed.waitForPosition(position);
   }
 
   return (address, method) => {

@@ -5,7 +5,7 @@ import type { PublicSigners } from '#domain/policy/facts.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { knownIssuerChain } from './issuer-chain.ts';
+import { getKnownIssuerChain } from './issuer-chain.ts';
 import { findExistingSigningKeys } from './signing-keys.ts';
 
 /** EST and SCEP usually lead to an organisation's own CA. */
@@ -22,7 +22,9 @@ export function listPublicSigners(
     const { smime } = findExistingSigningKeys(models, { address, method: 'smime', signAs }, nowMs);
     if (!smime) return false;
     const certificate = readCertificateCached(smime.certificate);
-    return publicTrustStatus(models, [certificate, ...knownIssuerChain(models, certificate)]) === 'trusted';
+    return (
+      publicTrustStatus(models, [certificate, ...getKnownIssuerChain(models, certificate)]) === 'trusted'
+    );
   };
   const issuer = findIssuerForAddress(models.externalIssuing.issuers, address);
   const user = models.users.findEnrolled(address);

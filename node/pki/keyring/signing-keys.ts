@@ -4,7 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { DomainSigningMode } from '#domain/policy/planning/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/user.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { RENEW_BEFORE_MS } from '#node/pki/ca/key-status.ts';
 import { type ClockWatch, clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -74,10 +74,10 @@ export async function ensureSigningKeys(
   method: 'smime' | 'openpgp',
 ): Promise<SigningKeys> {
   const { models, provision, nowMs } = ports;
-  const findValidKeys = (ms: number, atMs = nowMs()): SigningKeys | null =>
+  const findValidKeys = (minRemainingMs: number, atMs = nowMs()): SigningKeys | null =>
     method === 'smime'
-      ? findSmimeKeys(models, address, atMs, ms)
-      : findOpenPgpKeys(models, address, atMs + ms);
+      ? findSmimeKeys(models, address, atMs, minRemainingMs)
+      : findOpenPgpKeys(models, address, atMs + minRemainingMs);
   const ready = findValidKeys(RENEW_BEFORE_MS);
   if (ready) return ready;
   if (models.users.findDomain(address) === null) return NONE;
@@ -108,22 +108,22 @@ function findSmimeKeys(
   renewBeforeMs: number,
 ): SigningKeys | null {
   if (!models.users.findEnrolled(address)) return null;
-  const current = currentSmimeKeys(models, address, atMs, renewBeforeMs);
+  const current = selectCurrentSmimeKeys(models, address, atMs, renewBeforeMs);
   if (!current) return null;
   const { encryption, signature, postQuantum = [] } = current;
-  const smime = signingCertificate(models, signature, encryption);
+  const smime = toSigningCertificate(models, signature, encryption);
   const [decryption, signing] = (['encrypt', 'sign'] as const).map((usage) =>
     postQuantum.find((item) => models.certificates.get(item.certificate)?.facts.usages.includes(usage)),
   );
   const postQuantumCertificate =
-    postQuantum.length > 0 && signingCertificate(models, signing ?? signature, decryption ?? encryption);
+    postQuantum.length > 0 && toSigningCertificate(models, signing ?? signature, decryption ?? encryption);
   return (
     smime && { smime, ...(postQuantumCertificate && { postQuantum: postQuantumCertificate }), openpgp: null }
   );
 }
 
 /** The signing certificate, with the certificate for encrypting replies. */
-function signingCertificate(
+function toSigningCertificate(
   models: ReadModels,
   signing: CertifiedKey,
   decryption: CertifiedKey,

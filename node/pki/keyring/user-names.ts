@@ -16,6 +16,7 @@ function isOtherUser({ keyAssignments, directory, users }: Models, address: stri
   if (listed !== null) return directory.findPrimaryAddress(base) !== listed;
   const user = users.findEnrolled(address);
   if (user === null) return false;
-  // Sending from `name+tag@` enrols that address too, and nobody's name contains a plus sign.
+  // `mark` is the domain's subaddress delimiter. Sending from `name+tag@` enrols that address too, and
+  // nobody's name contains a plus sign.
   return user.byOperator === true || keyAssignments.get(domainOf(address)).mark !== '+';
 }

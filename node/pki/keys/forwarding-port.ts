@@ -14,7 +14,7 @@ interface KeyName {
   readonly part?: string;
 }
 
-/** These mirror the KeysPort methods of the same names. */
+/** `do` names the KeysPort method that the operation mirrors. The field is part of the protocol between gateways. */
 export type HsmOperation =
   | (KeyName & {
       readonly do: 'sign';
@@ -41,7 +41,7 @@ export interface ForwardedOperationsPort {
    * Performs an operation for `gateway`, a cluster member authenticated by its certificate. Errors: `no-such-key` if
    * this gateway cannot reach the key, `unavailable`, `wrong-key-type`, `malformed`.
    */
-  operateFor(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
+  performForGateway(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
 }
 
 /** One of `gateways` performs the operation, or any other gateway if null. */
@@ -53,7 +53,7 @@ export interface ForwardRequest {
 /** The call from `keys` to the local `peer`. */
 export interface ForwardingPort {
   /** Rejects with KeysError. */
-  residentKey(request: ForwardRequest): HsmResult;
+  forwardHsmOperation(request: ForwardRequest): HsmResult;
 }
 
 /**

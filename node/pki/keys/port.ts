@@ -54,11 +54,11 @@ export interface OpenPgpInHsm {
 
 export type HsmKeyTestResult =
   /** The key at this PKCS#11 URI made a signature that matches the recorded public key. */
-  | { readonly kind: 'proved'; readonly uri: string }
+  | { readonly kind: 'verified'; readonly uri: string }
   /** There is no module, or its key of that name is missing or different. */
-  | { readonly kind: 'lacking' }
+  | { readonly kind: 'missing' }
   /** The module has a key of that name but does not sign with it. It may still decrypt. */
-  | { readonly kind: 'unproved' };
+  | { readonly kind: 'unverified' };
 
 interface OperationCounts {
   readonly operations: number;
@@ -195,10 +195,10 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   /** Exports a binary, passphrase-protected transferable secret key for an operator. `publicKey` is the current public key. */
   exportOpenPgp(request: { keyId: string; publicKey: Uint8Array; passphrase: string }): Promise<Uint8Array>;
   /**
-   * Loads the erased key `keyId` from `p12` into this process's memory for at most `forMs`. Errors: `wrong-password`;
+   * Loads the erased key `keyId` from `p12` into this process's memory for at most `durationMs`. Errors: `wrong-password`;
    * `malformed` if the file does not contain the key.
    */
-  lendKey(request: { keyId: string; p12: Uint8Array; password: string; forMs: number }): Promise<void>;
+  lendKey(request: { keyId: string; p12: Uint8Array; password: string; durationMs: number }): Promise<void>;
   /** Permanently erases a CA's private keys on all gateways. Other gateways may keep them in memory for ten minutes. */
   eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
   /**
@@ -247,7 +247,7 @@ export interface ClusterKeyPort {
   /** This gateway's raw X25519 public key, to which other gateways seal the cluster key. */
   nodeKey(request: Record<never, never>): Promise<Uint8Array>;
   /** Stores the cluster key in the vault, sealed to a gateway's node key. Idempotent. */
-  giveClusterKey(request: ClusterKeyHolder): Promise<void>;
+  distributeClusterKey(request: ClusterKeyHolder): Promise<void>;
   /**
    * Rotates the cluster key so that a removed gateway knows no key in use. `holders` are the remaining gateways.
    * Calling again with the same name resumes an interrupted rotation. Resolves once every value is wrapped with the new
@@ -303,7 +303,7 @@ export interface OpenedWebmailAccount extends ResetWebmailPassword {
 
 export interface PasswordsPort {
   /** Generates a password for a PDF pair and returns it only in sealed form. `eventRef` names the event that will carry it. */
-  makePdfPassword(request: {
+  generatePdfPassword(request: {
     form: PasswordForm;
     bits: number;
     subject: string;
@@ -389,14 +389,14 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   sealedKeySecret: true,
   mac: true,
   nodeKey: true,
-  giveClusterKey: true,
+  distributeClusterKey: true,
   nodeAuthorityKey: true,
   signAsNodeAuthority: true,
   replaceClusterKey: true,
   refreshSecrets: true,
   masterKeyProblem: true,
   replacementProgress: true,
-  makePdfPassword: true,
+  generatePdfPassword: true,
   sealPhoneNumber: true,
   openPhoneNumber: true,
   sealPdfPassword: true,

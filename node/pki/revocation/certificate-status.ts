@@ -40,7 +40,7 @@ export interface StatusQuery {
   readonly issuer: X509Certificate;
   /** The path's trust anchor. A CRL's signer must chain to it too. */
   readonly anchor: X509Certificate;
-  readonly others: readonly X509Certificate[];
+  readonly otherCertificates: readonly X509Certificate[];
 }
 
 /** Verifying a large CRL costs 40 ms per candidate key, and outsiders can send certificates with any name. */
@@ -64,16 +64,16 @@ function signerCrlUrls(ports: StatusPorts, request: StatusQuery, crl: Crl): read
 
 function findSignerPath(
   { authorities, nowMs }: StatusPorts,
-  { anchor, others }: StatusQuery,
+  { anchor, otherCertificates }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
   const candidates = [
     ...authorities.pool.findBySubject(crl.issuer.key),
-    ...others.filter((item) => item.subject.key === crl.issuer.key),
+    ...otherCertificates.filter((item) => item.subject.key === crl.issuer.key),
   ];
   const signer = candidates.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
   if (!signer) return null;
-  const intermediates = new CertificatePool([...others, ...authorities.pool.all()]);
+  const intermediates = new CertificatePool([...otherCertificates, ...authorities.pool.all()]);
   const request = { usage: null, atMs: nowMs(), anchors: new CertificatePool([anchor]), intermediates };
   const found = findPath(signer, request);
   return found.ok ? found.path : null;
@@ -121,9 +121,9 @@ export async function checkCertificateStatus(
   const urls = allCrlUrls(certificate);
   const { ocspUrls } = certificate.extensions;
   if (urls.length + ocspUrls.length === 0) {
-    const why = 'the certificate has no CRL or OCSP URL';
+    const reason = 'the certificate has no CRL or OCSP URL';
     const hasCrl = ports.local.findByIssuer(issuer.subject.key).length > 0;
-    return { kind: 'unknown', why, noSource: true, ...(!hasCrl && { forAllOfIssuer: true }) };
+    return { kind: 'unknown', why: reason, noSource: true, ...(!hasCrl && { forAllOfIssuer: true }) };
   }
   let cached = checkCachedCrls(ports, request, urls);
   if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {
@@ -143,8 +143,8 @@ export async function checkCertificateStatus(
   const untilMs = ports.responders.goodUntil(certificate, issuer);
   if (untilMs > ports.nowMs()) return { kind: 'good', untilMs };
   const problems = [...reasons, ...ports.crls.problems(urls)];
-  const why = problems.join('; ') || 'no current CRL covers the certificate';
-  return { kind: 'unknown', why, noSource: false };
+  const reason = problems.join('; ') || 'no current CRL covers the certificate';
+  return { kind: 'unknown', why: reason, noSource: false };
 }
 
 const allCrlUrls = ({ extensions }: X509Certificate): string[] => [
@@ -173,20 +173,21 @@ function firstDefinite(pending: readonly Promise<DefiniteStatus | null>[]): Prom
 
 async function checkOcsp(
   ports: StatusPorts,
-  { certificate, issuer, anchor, others }: StatusQuery,
+  { certificate, issuer, anchor, otherCertificates }: StatusQuery,
   reasons: string[],
 ): Promise<DefiniteStatus | null> {
   const result = await ports.responders.query(certificate, issuer);
   if (result.kind === 'none') {
-    reasons.push(result.why);
+    reasons.push(result.detail);
     return null;
   }
   if (result.delegate) {
     const { crlUrls } = result.delegate.extensions;
-    const pending = { certificate: result.delegate, issuer, anchor, others };
-    const delegate = crlUrls.length === 0 ? null : await checkFetchedCrls(ports, pending, crlUrls);
+    const delegateQuery = { certificate: result.delegate, issuer, anchor, otherCertificates };
+    const delegateStatus =
+      crlUrls.length === 0 ? null : await checkFetchedCrls(ports, delegateQuery, crlUrls);
     // A responder certificate that names no CRL is accepted on account of its short life (RFC 6960 §4.2.2.2.1).
-    if (crlUrls.length > 0 && delegate?.kind !== 'good') {
+    if (crlUrls.length > 0 && delegateStatus?.kind !== 'good') {
       reasons.push('the revocation status of the OCSP responder certificate is unknown');
       return null;
     }
@@ -246,12 +247,12 @@ function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonl
 /** Implements ValidatePort from local state and remote servers. */
 export function createValidateService(ports: StatusPorts, fetchIssuers: FetchIssuers): ValidatePort {
   return {
-    issuersOf: ({ certificate }) => fetchIssuers(certificate),
-    async statusOf({ path, others, timeoutMs }) {
+    fetchIssuerCertificates: ({ certificate }) => fetchIssuers(certificate),
+    async getPathStatuses({ path, otherCertificates, timeoutMs }) {
       const certificates = path.map((der) => readCertificate(der));
       const anchor = certificates.at(-1);
       if (!anchor) return [];
-      const common = { anchor, others: others.flatMap(parseOrSkip) };
+      const common = { anchor, otherCertificates: otherCertificates.flatMap(parseOrSkip) };
       const statuses = certificates.slice(0, -1).map((certificate, index) => {
         const issuer = certificates[index + 1] ?? anchor;
         return checkCertificateStatus(ports, { certificate, issuer, ...common }, timeoutMs);

@@ -10,7 +10,7 @@ import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlStore, StoredCrl } from './crl-store.ts';
 import { decodeDerOrPem } from './der-or-pem.ts';
@@ -79,7 +79,7 @@ export function createCrlCache(
   }
 
   async function download(entry: CacheEntry, url: string): Promise<void> {
-    const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: IDLE_TIMEOUT_MS, bytesMax: BYTES_MAX };
+    const limits = { timeoutMs: DOWNLOAD_MS, idleTimeoutMs: IDLE_TIMEOUT_MS, bytesMax: BYTES_MAX };
     const response = await fetch.get({ url, ...limits, validators: entry.validators });
     if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
     const found = response.notModified && entry.crl ? entry.crl : parseCrl(response.bytes);
@@ -104,7 +104,7 @@ export function createCrlCache(
 
   function postpone(entry: CacheEntry, problem: string, retryAtMs?: number): void {
     entry.problem = problem;
-    entry.untilMs = retryTime(nowMs(), retryAtMs);
+    entry.untilMs = computeRetryTime(nowMs(), retryAtMs);
   }
 
   function start(entry: CacheEntry, url: string): Promise<void> {

@@ -11,7 +11,7 @@ import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { decodeDerOrPem } from './der-or-pem.ts';
 import { ISSUER_UNAVAILABLE } from './port.ts';
@@ -51,7 +51,10 @@ export function createIssuerCache(
     }
     const failure = response.kind !== 'ok' && isTemporary(url, response) ? response : null;
     const result = failure ? `${url}: ${failure.detail}` : found;
-    byUrl.set(url, { untilMs: retryTime(nowMs(), failure?.retryAtMs), issuers: Promise.resolve(result) });
+    byUrl.set(url, {
+      untilMs: computeRetryTime(nowMs(), failure?.retryAtMs),
+      issuers: Promise.resolve(result),
+    });
     return result;
   }
 
@@ -80,9 +83,9 @@ export function createIssuerCache(
 }
 
 /** A missing file is permanent, as is an intranet address, which company CAs often use. */
-function isTemporary(url: string, { kind, isNoName, status }: FetchFailure): boolean {
+function isTemporary(url: string, { kind, isHostNotFound, status }: FetchFailure): boolean {
   if (status !== undefined) return status >= 500 || [202, 403, 405, 406, 408, 429].includes(status);
-  return kind === 'timeout' || (kind === 'failed' && !isNoName && /^https?:/i.test(url));
+  return kind === 'timeout' || (kind === 'failed' && !isHostNotFound && /^https?:/i.test(url));
 }
 
 function parseCaCertificates(bytes: Uint8Array): X509Certificate[] {

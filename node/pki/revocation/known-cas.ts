@@ -56,7 +56,10 @@ export class KnownCas {
     if (!before && event.kind !== 'CertificateImported') return false;
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (change.type === 'CertificateImported' && !change.usages.includes('ca')) return false;
-    this.#thirdParty.set(sha256, certificateDecider.evolve(before ?? certificateDecider.zero, change));
+    this.#thirdParty.set(
+      sha256,
+      certificateDecider.evolve(before ?? certificateDecider.initialState, change),
+    );
     return true;
   }
 

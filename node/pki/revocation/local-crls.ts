@@ -13,7 +13,7 @@ const POLL_MS = 10_000; // A replaced CRL takes effect within this time.
 
 interface CrlFile {
   /** The modification time and size, to detect changes. */
-  readonly state: string;
+  readonly changeStamp: string;
   readonly crl: Crl | null;
 }
 
@@ -51,14 +51,14 @@ export function createLocalCrls(folder: string | null, log: Log, nowMs: () => nu
 
 function readFile(path: string, previous: CrlFile | undefined, log: Log): CrlFile {
   const { mtimeMs, size } = statSync(path);
-  const state = `${mtimeMs} ${size}`;
-  if (previous?.state === state) return previous;
+  const changeStamp = `${mtimeMs} ${size}`;
+  if (previous?.changeStamp === changeStamp) return previous;
   try {
     const octets = readFileSync(path);
-    return { state, crl: readCrl(decodeDerOrPem(octets)[0] ?? octets) };
+    return { changeStamp, crl: readCrl(decodeDerOrPem(octets)[0] ?? octets) };
   } catch (error) {
     if (!(error instanceof X509Error)) throw error;
     log.warn({ path, problem: error.message }, 'not a CRL');
-    return { state, crl: previous?.crl ?? null }; // It may be half written, so keep the previous one.
+    return { changeStamp, crl: previous?.crl ?? null }; // It may be half written, so keep the previous one.
   }
 }

@@ -34,14 +34,14 @@ export async function followLog(
 ): Promise<FollowedLog> {
   const index = new LogIndex();
   const start = await ledger.head();
-  /** After a redaction the index may hold an erased reason. It serves no reasons, but must not be saved. */
+  /** After a redaction the index may still hold an event's erased `reason` text. It stays usable, but must not be saved. */
   let isStale = false;
   const saved = await ledger.snapshots.load(SNAPSHOT).catch(() => null); // Fall back to a full replay.
   if (saved) index.restore(deserialize(saved.data) as SavedLogIndex);
   let savedAt = index.position;
-  const save = (at: Head): void => {
-    savedAt = at.position;
-    const { position, hash, generation } = at;
+  const save = (head: Head): void => {
+    savedAt = head.position;
+    const { position, hash, generation } = head;
     const data = serialize(index.save());
     ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start just replays more.
   };

@@ -17,7 +17,7 @@ import {
 } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlStore } from './crl-store.ts';
@@ -42,7 +42,7 @@ interface Backoff {
 }
 
 export type OcspResult =
-  (DefiniteVerdict & { readonly untilMs: number }) | { readonly kind: 'none'; readonly why: string };
+  (DefiniteVerdict & { readonly untilMs: number }) | { readonly kind: 'none'; readonly detail: string };
 
 export interface OcspClient {
   /** The first definite response from the responders that the certificate names. Never rejects. */
@@ -71,7 +71,7 @@ export function createOcspClient(
     nonce: Uint8Array | null,
   ): Promise<OcspResult> {
     const backoff = backoffs.get(url);
-    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', why: backoff.reason };
+    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', detail: backoff.reason };
     const id = createCertificateId(certificate, issuer);
     const result = await fetch.exchange({
       method: 'POST',
@@ -84,26 +84,26 @@ export function createOcspClient(
     });
     const postpone = (problem: string): OcspResult => {
       const reason = `${url}: ${problem}`;
-      backoffs.set(url, { reason, untilMs: retryTime(nowMs(), result.retryAtMs) });
-      return { kind: 'none', why: reason };
+      backoffs.set(url, { reason, untilMs: computeRetryTime(nowMs(), result.retryAtMs) });
+      return { kind: 'none', detail: reason };
     };
     if (result.kind !== 'ok') return postpone(result.detail);
     if (result.status !== 200) return postpone(`status ${result.status}`);
     backoffs.delete(url);
     const response = tryParse(() => readOcspResponse(result.bytes));
     if (response instanceof X509Error)
-      return { kind: 'none', why: `${url}: not an OCSP response: ${response.message}` };
+      return { kind: 'none', detail: `${url}: not an OCSP response: ${response.message}` };
     if (typeof response === 'string') {
       if (nonce && NONCE_REJECTIONS.includes(response)) return queryResponder(url, certificate, issuer, null);
       const problem = `the responder rejected the request: ${response}`;
-      return response === 'try later' ? postpone(problem) : { kind: 'none', why: `${url}: ${problem}` };
+      return response === 'try later' ? postpone(problem) : { kind: 'none', detail: `${url}: ${problem}` };
     }
     const verdict = validateOcspResponse(response, { id, issuer, nonce, atMs: nowMs() });
     const key = cacheKey(certificate, issuer);
     const previous = cache.get(key);
     if (verdict.kind === 'none') {
       if (previous?.kind === 'good') cache.delete(key);
-      return { kind: 'none', why: `${url}: the response ${verdict.problem}` };
+      return { kind: 'none', detail: `${url}: the response ${verdict.problem}` };
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (previous?.kind === 'revoked' && verdict.thisUpdateMs < previous.thisUpdateMs) return previous;
@@ -138,11 +138,11 @@ export function createOcspClient(
         waitMs,
       );
       if (result && result.kind !== 'none') return result;
-      const reason = result?.why ?? `${url}: no answer within ${waitMs} ms`;
-      if (result === null) backoffs.set(url, { reason, untilMs: retryTime(nowMs()) });
+      const reason = result?.detail ?? `${url}: no answer within ${waitMs} ms`;
+      if (result === null) backoffs.set(url, { reason, untilMs: computeRetryTime(nowMs()) });
       reasons.push(reason);
     }
-    return { kind: 'none', why: reasons.join('; ') };
+    return { kind: 'none', detail: reasons.join('; ') };
   }
 
   return {

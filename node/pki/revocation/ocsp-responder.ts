@@ -46,23 +46,23 @@ const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspReply => 
   untilMs: null,
 });
 
-/** `client` is `inside` for the internal network and `stranger` for the public endpoint. */
+/** `client` is `internal` for the internal network and `external` for the public endpoint. */
 export async function handleOcspRequest(
   ports: ResponderPorts,
   request: Uint8Array,
-  client: 'inside' | 'stranger',
+  client: 'internal' | 'external',
 ): Promise<OcspReply> {
   const query = tryParse(() => readOcspRequest(request));
   if (query instanceof X509Error) return refused('malformed-request');
   const issuers = query.ids.map((id) => ports.index.authorities.findIssuer(id));
   const [first] = issuers;
-  if (!first || issuers.some((item) => !item || (client === 'stranger' && !item.isOwn))) {
+  if (!first || issuers.some((item) => !item || (client === 'external' && !item.isOwn))) {
     return refused('unauthorized'); // RFC 5019 §2.2.3: we are not authoritative.
   }
   const signer = await ports.identity.getSigner(first.certificate);
   if (!signer) return refused('try-later');
   // An offline root has certified no responder, so its status is available only from its CRL.
-  if (client === 'stranger' && !signer.certificate.isSignedBy(first.certificate))
+  if (client === 'external' && !signer.certificate.isSignedBy(first.certificate))
     return refused('unauthorized');
   const entries = await Promise.all(
     query.ids.map(async (id, index) => {
@@ -88,7 +88,7 @@ async function getCertStatus(
   const { revocation } = recorded.state;
   if (revocation) return { kind: 'revoked', atMs: revocation.at, reason: revocation.reason };
   if (!recorded.certificate) return { kind: 'unknown' };
-  const query = { certificate: recorded.certificate, issuer, anchor: issuer, others: [] };
+  const query = { certificate: recorded.certificate, issuer, anchor: issuer, otherCertificates: [] };
   const status = await checkCertificateStatus(ports.status, query, TIMEOUT_MS);
   return status.kind === 'revoked' ? status : { kind: status.kind };
 }

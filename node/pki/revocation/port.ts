@@ -9,7 +9,7 @@
 import type { Revocation } from '#node/formats/crypto/x509/revocation.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
 
-/** The error code of `issuersOf` while the server that hosts the issuer's certificate is unreachable. */
+/** The error code of `fetchIssuerCertificates` while the server that hosts the issuer's certificate is unreachable. */
 export const ISSUER_UNAVAILABLE = 'issuer-unavailable';
 
 export type CertificateStatus =
@@ -30,19 +30,22 @@ export interface PathQuery {
   /** Leaf first, anchor last. */
   readonly path: readonly Uint8Array[];
   /** Other known certificates, one of which may have signed a CRL. */
-  readonly others: readonly Uint8Array[];
+  readonly otherCertificates: readonly Uint8Array[];
   /** How long to wait for servers before answering from the cache. */
   readonly timeoutMs: number;
 }
 
 export interface ValidatePort {
   /** The status of each certificate except the anchor, leaf first. */
-  statusOf(request: PathQuery): Promise<readonly CertificateStatus[]>;
+  getPathStatuses(request: PathQuery): Promise<readonly CertificateStatus[]>;
   /** Fetches candidate issuers from the certificate's caIssuers URLs. They are not verified, and there may be none. */
-  issuersOf(request: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
+  fetchIssuerCertificates(request: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
 }
 
-export const VALIDATE_METHODS: Methods<ValidatePort> = { statusOf: true, issuersOf: true };
+export const VALIDATE_METHODS: Methods<ValidatePort> = {
+  getPathStatuses: true,
+  fetchIssuerCertificates: true,
+};
 
 export interface ValidateStreams {
   /** Emits one item immediately, and another whenever earlier results may be stale. */

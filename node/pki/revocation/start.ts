@@ -43,7 +43,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const clock = watchClock(layout, log);
   // While the clock is unreliable, a CRL or OCSP response must be valid at the latest plausible current time.
   const latestMs = (): number => nowMs() + (clock.uncertainty()?.laterMs ?? 0);
-  const current = rebuildOnClockJump(latestMs, () => {
+  const getServices = rebuildOnClockJump(latestMs, () => {
     const sources = {
       crls: createCrlCache(fetch, store, latestMs),
       responders: createOcspClient(fetch, latestMs, store),
@@ -53,11 +53,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     return { status, port: createValidateService(status, createIssuerCache(fetch, latestMs)) };
   });
   const port: ValidatePort = {
-    statusOf: (request) => current().port.statusOf(request),
-    issuersOf: (request) => current().port.issuersOf(request),
+    getPathStatuses: (request) => getServices().port.getPathStatuses(request),
+    fetchIssuerCertificates: (request) => getServices().port.fetchIssuerCertificates(request),
   };
-  const identity = shutdown.add(createResponderIdentity(layout.responder, authorities, log));
-  const responder = () => ({ ledger, index, identity, status: { ...current().status, nowMs } });
+  const identity = shutdown.add(createResponderIdentity(layout.ocspResponder, authorities, log));
+  const getResponderPorts = () => ({ ledger, index, identity, status: { ...getServices().status, nowMs } });
 
   const onFault: FaultListener = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
@@ -76,7 +76,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     onFault,
   });
   const publicServer = await startIpcServer<OcspPort>(layout.ocspSocket, {
-    calls: { answer: ({ request }) => handleOcspRequest(responder(), request, 'stranger') },
+    calls: { answer: ({ request }) => handleOcspRequest(getResponderPorts(), request, 'external') },
     onFault,
   });
   shutdown.add(() => Promise.all([server.close(), publicServer.close()]));
@@ -84,7 +84,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   if (ocsp) {
     const { startOcspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
     shutdown.add(
-      await startOcspListener(ocsp, (request) => handleOcspRequest(responder(), request, 'inside'), log),
+      await startOcspListener(
+        ocsp,
+        (request) => handleOcspRequest(getResponderPorts(), request, 'internal'),
+        log,
+      ),
     );
   }
   return shutdown;

@@ -56,20 +56,20 @@ export function createTimeStampProvider(ports: ProviderPorts): TimeStampProvider
     const { servers, version } = models.timeStamps;
     const reasons: string[] = [];
     for (const server of servers) {
-      const name = `${version} ${server.url}`;
-      const backoff = backoffs.get(name);
+      const backoffKey = `${version} ${server.url}`;
+      const backoff = backoffs.get(backoffKey);
       if (backoff && nowMs() < backoff.untilMs) {
         reasons.push(`${server.url}: ${backoff.reason}`);
         continue;
       }
       const result = await requestTimeStamp(ports, server, signature);
       if (result.kind === 'stamped') {
-        backoffs.delete(name);
+        backoffs.delete(backoffKey);
         return { token: result.token };
       }
       log.warn({ url: server.url, why: result.reason }, 'no time stamp');
       const delayMs = Math.min((backoff?.delayMs ?? BACKOFF_MIN_MS / 2) * 2, BACKOFF_MAX_MS);
-      backoffs.set(name, { untilMs: nowMs() + delayMs, delayMs, reason: result.reason });
+      backoffs.set(backoffKey, { untilMs: nowMs() + delayMs, delayMs, reason: result.reason });
       reasons.push(`${server.url}: ${result.reason}`);
     }
     const reason = reasons.join('; ') || 'no time stamp server is set';
@@ -121,9 +121,9 @@ export async function requestTimeStamp(
     url,
     headers: { 'content-type': 'application/timestamp-query', ...(await basicAuthHeader(keys, server.user)) },
     body: writeTimeStampQuery({ imprint, nonce, policy }),
-    alsoTrust:
+    extraTrust:
       server.trusted.map((der) => new X509Certificate(fromBase64Url(der)).toString()).join('') || undefined,
-    holdsOff: true,
+    honoursRetryAfter: true,
     timeoutMs: TIMEOUT_MS,
     bytesMax: RESPONSE_BYTES_MAX,
   });
@@ -142,8 +142,8 @@ export async function requestTimeStamp(
       `its clock says ${new Date(stamp.atMs).toISOString()}, ours ${new Date(atMs).toISOString()}`,
     );
   }
-  const { certificate, certificates: others } = stamp;
-  const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
+  const { certificate, certificates: extraCertificates } = stamp;
+  const request = { certificate: certificate.der, extraCertificates, atMs, purpose: 'time-stamp' } as const;
   const { problem, identity } = await validator.validateSigner(request);
   // An unknown revocation status is acceptable: whoever verifies the signature checks it, perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {

@@ -13,7 +13,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { IgnoredSetting, Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { settingLocation } from '#node/platform/config/start-problem.ts';
+import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
@@ -32,7 +32,7 @@ export type SniCallback = (
 export interface ListenerCertificate {
   /** The options of a TLS server. Null for a listener without TLS. */
   readonly initial: (ServerCertificate & { readonly SNICallback: SniCallback }) | null;
-  readonly forName: CertificateForName;
+  readonly selectForName: CertificateForName;
   /** Reports each new default certificate. */
   onChange(listener: (certificate: ServerCertificate) => void): void;
   stop(): void;
@@ -46,12 +46,12 @@ const NOTICE_AFTER_MS = 30_000; // The first start has created the CA by then.
 
 /** `createTlsContext` must apply the server's other TLS options too. */
 export function createSniCallback(
-  forName: CertificateForName,
+  selectForName: CertificateForName,
   createTlsContext: (certificate: ServerCertificate) => SecureContext,
 ): SniCallback {
   const contexts = new WeakMap<ServerCertificate, SecureContext>();
   return (name, callback) => {
-    const certificate = forName(name);
+    const certificate = selectForName(name);
     if (!certificate) return callback(null);
     try {
       if (!contexts.has(certificate)) contexts.set(certificate, createTlsContext(certificate));
@@ -85,7 +85,7 @@ export async function loadListenerCertificate(
     if (found) log.info({ source }, 'a new certificate is in use');
   }
 
-  const stops: (() => void)[] = [];
+  const stopFunctions: (() => void)[] = [];
   function watch(load: () => void): void {
     let lastError = '';
     // The files may be half written. Keep the old certificate and retry.
@@ -93,13 +93,15 @@ export async function loadListenerCertificate(
       if (message !== lastError) log.warn({ error: message }, 'could not load the renewed certificate');
       lastError = message;
     };
-    stops.push(poll(pollMs, async () => load(), onError));
+    stopFunctions.push(poll(pollMs, async () => load(), onError));
   }
 
   if (sources.files)
     watch(() => update('files', loadConfiguredCertificate(settings, section, sources.files ?? undefined)));
   if (isSharedCertificateServer(section))
-    watch(() => update('shared', readShared(sharedCertificatePath(layout, section), sources.shared)));
+    watch(() =>
+      update('shared', readSharedCertificate(sharedCertificatePath(layout, section), sources.shared)),
+    );
   let hosts = { text: null as string | null, byName: certificatesByHost([]) };
   if (section === 'portal')
     watch(() => {
@@ -112,7 +114,7 @@ export async function loadListenerCertificate(
     section !== 'webmail' &&
     settings[section]?.tls === 'own-ca'
   ) {
-    stops.push(watchCertificate(layout[`${section}Tls`], log, (own) => update('ownCa', own)));
+    stopFunctions.push(watchCertificate(layout[`${section}Tls`], log, (own) => update('ownCa', own)));
     const notice = setTimeout(
       () => log.warn({}, 'waiting for a certificate from the built-in CA'),
       NOTICE_AFTER_MS,
@@ -122,33 +124,35 @@ export async function loadListenerCertificate(
     clearTimeout(notice);
   }
 
-  const forName: CertificateForName = (name) => {
+  const selectForName: CertificateForName = (name) => {
     const hostCertificate = hosts.byName.get(name.toLowerCase());
     if (hostCertificate) return hostCertificate;
     const certificates = availableCertificates();
-    const found = certificates.length > 1 ? certificates.find((item) => covers(item, name)) : undefined;
+    const found = certificates.length > 1 ? certificates.find((item) => coversHost(item, name)) : undefined;
     return found && found !== certificates[0] ? found : null;
   };
   const [first] = availableCertificates();
   const options = section === 'web' ? STRICT_TLS : ({ minVersion: 'TLSv1.2' } as const);
-  const SNICallback = createSniCallback(forName, (item) => createSecureContext({ ...item, ...options }));
+  const SNICallback = createSniCallback(selectForName, (item) =>
+    createSecureContext({ ...item, ...options }),
+  );
   return {
     initial: first ? { ...first, SNICallback } : null,
-    forName,
+    selectForName,
     onChange(newListener) {
       listener = newListener;
       const [current] = availableCertificates();
       if (current && current !== first) listener(current); // It arrived while the server was starting.
     },
     stop() {
-      for (const stop of stops) stop();
+      for (const stop of stopFunctions) stop();
     },
   };
 }
 
 const parsedCertificates = new WeakMap<ServerCertificate, X509Certificate>();
 
-function covers(certificate: ServerCertificate, name: string): boolean {
+function coversHost(certificate: ServerCertificate, name: string): boolean {
   try {
     if (!parsedCertificates.has(certificate))
       parsedCertificates.set(certificate, new X509Certificate(certificate.cert));
@@ -159,7 +163,7 @@ function covers(certificate: ServerCertificate, name: string): boolean {
 }
 
 /** Returns `current` if the file is unchanged. Throws if TLS cannot use it. */
-function readShared(path: string, current: ServerCertificate | null): ServerCertificate | null {
+function readSharedCertificate(path: string, current: ServerCertificate | null): ServerCertificate | null {
   const pem = readIfExists(path);
   if (pem === null) return null;
   if (current?.cert.equals(pem)) return current;
@@ -209,7 +213,7 @@ export function loadConfiguredCertificate(
   if (!tlsCertificate || !tlsKey) return null;
   const fail = (name: string, path: string, problem: string): never => {
     throw new CertificateFileError({
-      place: settingLocation(settings, [section, name]),
+      place: formatSettingLocation(settings, [section, name]),
       problem: `${path} ${problem}`,
     });
   };

@@ -39,7 +39,7 @@ const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, 
 
 interface ValidationRequest {
   readonly leaf: X509Certificate;
-  readonly others: readonly X509Certificate[];
+  readonly otherCertificates: readonly X509Certificate[];
   readonly usage: PathUsage;
   readonly atMs: number;
   /** Equal to `atMs` if a time stamp proves that time. */
@@ -114,7 +114,7 @@ export function createCertificateValidator(
     models.certificates.get(certificate.sha256);
 
   /** The candidate intermediate CAs. */
-  function intermediatePool(others: readonly X509Certificate[]): CertificatePool {
+  function buildIntermediatePool(others: readonly X509Certificate[]): CertificatePool {
     // A message cannot reintroduce a CA that an operator has distrusted or revoked.
     const accepted = others.filter((item) => !isDistrustedOrRevoked(findRecord(item)));
     return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
@@ -128,9 +128,13 @@ export function createCertificateValidator(
     refresh();
     const revisionBefore = revision;
     const record = findRecord(request.leaf);
-    const result = recordedVerdict(record && certificateAsSeenBy(models, record, null), request.provenAtMs);
-    const isByPath = request.allowedAnchors !== undefined && result === 'trusted';
-    const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
+    const result = getRecordedVerdict(
+      record && certificateAsSeenBy(models, record, null),
+      request.provenAtMs,
+    );
+    let recorded = result;
+    if (result === 'trusted' && request.allowedAnchors !== undefined) recorded = 'by-path';
+    else if (result === 'by-path' && isExplicitlyTrusted) recorded = 'trusted';
     if (recorded !== 'by-path' && recorded !== 'trusted') return noPathVerdict(recorded);
     const key = `${recorded}|${cacheKey(request)}`;
     const cached = verdicts.get(key);
@@ -141,7 +145,7 @@ export function createCertificateValidator(
     // CRLs may omit expired certificates (RFC 5280 §3.3), so for one validated as of an earlier time, absence proves
     // nothing.
     const isExpired = checked.problem === null && request.leaf.notAfterMs < nowMs();
-    const verdict = isExpired ? { ...checked, unchecked: true } : checked;
+    const verdict = isExpired ? { ...checked, isRevocationUnchecked: true } : checked;
     if (currentRevision() !== revisionBefore) return verdict; // Do not cache a verdict that predates a change.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
@@ -159,7 +163,7 @@ export function createCertificateValidator(
     problems: string[] = [],
   ): Promise<readonly X509Certificate[]> {
     try {
-      return (await validate.issuersOf({ certificate })).flatMap(parseIfReadable);
+      return (await validate.fetchIssuerCertificates({ certificate })).flatMap(parseIfReadable);
     } catch (error) {
       const { code, message } = error as Error & { code?: unknown };
       if (code !== ISSUER_UNAVAILABLE) throw error;
@@ -169,7 +173,7 @@ export function createCertificateValidator(
   }
 
   async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, others: suppliedCertificates, usage, atMs, provenAtMs, allowedAnchors } = query;
+    const { leaf, otherCertificates: suppliedCertificates, usage, atMs, provenAtMs, allowedAnchors } = query;
     const trusted = usage === 'time-stamp' ? timeStampAnchors : anchors;
     const operatorAnchors = privateAnchors;
     const publicRules = trusted === anchors && !allowedAnchors ? publicRoots : undefined;
@@ -184,18 +188,22 @@ export function createCertificateValidator(
       atMs,
       anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
     };
-    const request = { ...constraints, intermediates: intermediatePool(suppliedCertificates) };
+    const request = { ...constraints, intermediates: buildIntermediatePool(suppliedCertificates) };
     const problems: string[] = [];
     const fetched = await fetchMissingIssuers(leaf, request, (item, isRequired) =>
       fetchIssuers(item, isRequired ? problems : []),
     );
     const others = [...suppliedCertificates, ...fetched];
-    const intermediates = intermediatePool(others);
+    const intermediates = buildIntermediatePool(others);
     const statuses: CertificateStatus[] = [];
     const paths = findPaths(leaf, { ...constraints, intermediates });
     const verdict = await evaluatePaths(paths, provenAtMs, async (path) => {
       const pathStatuses = await noStatusCache.getStatuses(path, () =>
-        validate.statusOf({ path: toDerList(path), others: toDerList(others), timeoutMs: TIMEOUT_MS }),
+        validate.getPathStatuses({
+          path: toDerList(path),
+          otherCertificates: toDerList(others),
+          timeoutMs: TIMEOUT_MS,
+        }),
       );
       statuses.push(...pathStatuses);
       return pathStatuses;
@@ -220,11 +228,19 @@ export function createCertificateValidator(
     rejectedAuthorities.findIssuers(certificate).some((issuer) => certificate.isSignedBy(issuer));
 
   async function validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, others, usage, atMs, provenAtMs } = query;
-    const valid: PathVerdict = { problem: null, unchecked: false, revokedLaterAtMs: null, path: [leaf] };
+    const { leaf, otherCertificates, usage, atMs, provenAtMs } = query;
+    const valid: PathVerdict = {
+      problem: null,
+      isRevocationUnchecked: false,
+      revokedLaterAtMs: null,
+      path: [leaf],
+    };
     const problem = checkValidityAndUsage(leaf, usage, atMs);
     if (problem !== null) return { ...valid, problem };
-    const issuers = [...anchors.findIssuers(leaf), ...intermediatePool(others).findIssuers(leaf)];
+    const issuers = [
+      ...anchors.findIssuers(leaf),
+      ...buildIntermediatePool(otherCertificates).findIssuers(leaf),
+    ];
     const isIssuer = (candidate: X509Certificate): boolean =>
       candidate.sha256 !== leaf.sha256 && leaf.isSignedBy(candidate);
     // These are stored without a chain, and no operator has reviewed them.
@@ -233,9 +249,9 @@ export function createCertificateValidator(
     const issuer =
       issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await fetchIssuers(leaf)).find(isIssuer) : undefined);
     if (!issuer) return valid;
-    const request = { path: toDerList([leaf, issuer]), others: toDerList(others) };
+    const request = { path: toDerList([leaf, issuer]), otherCertificates: toDerList(otherCertificates) };
     const [status] = await noStatusCache.getStatuses([leaf, issuer], () =>
-      validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
+      validate.getPathStatuses({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
     if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
     return isRevokedAsOf(status, provenAtMs)
@@ -251,7 +267,7 @@ export function createCertificateValidator(
     },
     async canEncrypt(certificate, atMs = nowMs()) {
       const leaf = readCertificateCached(fromBase64Url(certificate.facts.der));
-      const request = { leaf, others: [], ...encryptionDefaults(), atMs };
+      const request = { leaf, otherCertificates: [], ...encryptionDefaults(), atMs };
       const { problem, statuses = [], issuerProblem, unknownChain } = await evaluate(request);
       if (certificate.isPinned && unknownChain) return (await evaluate(request, true)).problem === null;
       // Nobody has vouched for a changed key, so mail does not wait for its CA.
@@ -267,16 +283,16 @@ export function createCertificateValidator(
     },
     async isRevoked(certificate) {
       const leaf = readCertificateCached(fromBase64Url(certificate.facts.der));
-      const request = { leaf, others: [], ...encryptionDefaults() };
+      const request = { leaf, otherCertificates: [], ...encryptionDefaults() };
       const isExplicitlyTrusted = certificate.trust === 'trusted' || certificate.origin === 'first-use';
       return (await evaluate(request, isExplicitlyTrusted).catch(unknownIfUnavailable)).problem === 'revoked';
     },
     async buildEncryptionPath(der, suppliedCertificates) {
       const leaf = readCertificateCached(der);
-      const others = suppliedCertificates.flatMap(parseIfReadable);
+      const otherCertificates = suppliedCertificates.flatMap(parseIfReadable);
       const { problem, path, issuerProblem, unknownChain } = await evaluate({
         leaf,
-        others,
+        otherCertificates,
         ...encryptionDefaults(),
       });
       return {
@@ -290,23 +306,23 @@ export function createCertificateValidator(
       refresh();
       const [leaf] = parseIfReadable(der);
       if (!leaf || isDistrustedOrRevoked(findRecord(leaf))) return null;
-      const intermediates = intermediatePool(suppliedCertificates.flatMap(parseIfReadable));
+      const intermediates = buildIntermediatePool(suppliedCertificates.flatMap(parseIfReadable));
       const checkPath = (path: CertificatePath) =>
         privateAnchors.has(path.at(-1)!) ? null : (publicRoots?.checkPath(path) ?? null);
       const result = findPath(leaf, { usage, atMs: nowMs(), anchors, intermediates, checkPath });
       return result.ok ? result.path : null;
     },
-    async validateSigner({ certificate, others, atMs, isProven, purpose }) {
+    async validateSigner({ certificate, extraCertificates, atMs, isTimeProven, purpose }) {
       const leaf = readCertificateCached(certificate);
       const request: ValidationRequest = {
         leaf,
-        others: others.flatMap(parseIfReadable),
+        otherCertificates: extraCertificates.flatMap(parseIfReadable),
         usage: purpose ?? 'sign',
         atMs,
-        provenAtMs: isProven ? atMs : null,
+        provenAtMs: isTimeProven ? atMs : null,
       };
       const result = await evaluate(request).catch(unknownIfUnavailable);
-      const { problem, unchecked, issuerProblem } = result;
+      const { problem, isRevocationUnchecked, issuerProblem } = result;
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
       const recordedAtMs = problem === null ? findRecord(leaf)?.revocation?.at : null;
@@ -317,23 +333,24 @@ export function createCertificateValidator(
         fingerprint: leaf.sha256,
         issuer: formatDn(leaf.issuer),
         claimedAtMs: null,
-        ...(unchecked && { revocationUnchecked: true as const }),
+        ...(isRevocationUnchecked && { revocationUnchecked: true as const }),
         ...(revokedLaterAtMs !== null && { revokedLaterAtMs }),
       };
-      const domainsWithProblem = (expected: SignatureProblem | null): Promise<string[]> =>
-        gatewayDomains(models, leaf, async (trustBasis) => {
+      const findDomainsWithVerdict = (expected: SignatureProblem | null): Promise<string[]> =>
+        findGatewayDomains(models, leaf, async (trustBasis) => {
           const query = Array.isArray(trustBasis) ? { ...request, allowedAnchors: trustBasis } : request;
           const verdict = await evaluate(query, trustBasis === 'operator').catch(unknownIfUnavailable);
           return verdict.problem === expected;
         });
-      const gatewayOf = await domainsWithProblem(null);
-      const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWithProblem('revocation-unknown');
+      const gatewayDomains = await findDomainsWithVerdict(null);
+      const uncheckedGatewayDomains =
+        gatewayDomains.length > 0 ? [] : await findDomainsWithVerdict('revocation-unknown');
       return {
         problem: issuerProblem ? 'issuer-unavailable' : problem,
         identity,
         ...(result.unknownChain && { isIssuerUnknown: true }),
-        ...(gatewayOf.length > 0 && { gatewayOf }),
-        ...(uncheckedGatewayOf.length > 0 && { uncheckedGatewayOf }),
+        ...(gatewayDomains.length > 0 && { gatewayDomains }),
+        ...(uncheckedGatewayDomains.length > 0 && { uncheckedGatewayDomains }),
       };
     },
   };
@@ -343,7 +360,7 @@ const isDistrustedOrRevoked = (record: KnownCertificate | null): boolean =>
   record?.trust === 'distrusted' || record?.status === 'revoked';
 
 /** The verdict recorded by an operator or our own CA. */
-function recordedVerdict(
+function getRecordedVerdict(
   record: KnownCertificate | null,
   provenAtMs: number | null,
 ): SignatureProblem | 'trusted' | 'by-path' {
@@ -378,11 +395,20 @@ function parseIfReadable(der: Uint8Array): X509Certificate[] {
   return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
 }
 
-function cacheKey({ leaf, others, usage, atMs, provenAtMs, allowedAnchors }: ValidationRequest): string {
+function cacheKey({
+  leaf,
+  otherCertificates,
+  usage,
+  atMs,
+  provenAtMs,
+  allowedAnchors,
+}: ValidationRequest): string {
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
   // Certificates from a sender must not share a cache key with CAs that an operator chose.
-  const context = allowedAnchors ? `${ids(others)} below ${ids(allowedAnchors)}` : ids(others);
+  const context = allowedAnchors
+    ? `${ids(otherCertificates)} below ${ids(allowedAnchors)}`
+    : ids(otherCertificates);
   const hash = context === '' ? '' : createHash('sha256').update(context).digest('base64');
   const time = provenAtMs === null ? Math.floor(atMs / VERDICT_TTL_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
@@ -398,7 +424,7 @@ type TrustBasis = 'operator' | readonly X509Certificate[] | null;
  * operator must also have assigned the certificate, or a CA above it, to the domain. `isAccepted` validates it on that
  * basis.
  */
-async function gatewayDomains(
+async function findGatewayDomains(
   models: ReadModels,
   leaf: X509Certificate,
   isAccepted: (trustBasis: TrustBasis) => Promise<boolean>,

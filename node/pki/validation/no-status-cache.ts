@@ -14,7 +14,7 @@ type PathStatusQuery = (path: CertificatePath) => Promise<readonly CertificateSt
 
 export interface NoStatusCache {
   /** Calls `query` unless every status on the path is cached. */
-  getStatuses(path: CertificatePath, query: PathStatusQuery): ReturnType<ValidatePort['statusOf']>;
+  getStatuses(path: CertificatePath, query: PathStatusQuery): ReturnType<ValidatePort['getPathStatuses']>;
   clear(): void;
 }
 

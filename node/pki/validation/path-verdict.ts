@@ -21,7 +21,7 @@ const PROBLEMS: Readonly<Partial<Record<PathProblem, SignatureProblem>>> = {
 export interface PathVerdict {
   readonly problem: SignatureProblem | null;
   /** Revocation could not be checked, because no CRL or responder is named or known. */
-  readonly unchecked: boolean;
+  readonly isRevocationUnchecked: boolean;
   /** When a certificate on the path was revoked, if that was too late to matter. Otherwise null. */
   readonly revokedLaterAtMs: number | null;
   /** Leaf first, anchor last. Null if there is no path. */
@@ -57,7 +57,7 @@ export async function evaluatePaths(
     checked += 1;
     const statuses = await getStatuses(path);
     const verdict = { ...summarise(statuses, provenAtMs), path };
-    if (verdict.problem === null && !verdict.unchecked) return verdict;
+    if (verdict.problem === null && !verdict.isRevocationUnchecked) return verdict;
     if (statuses[0] && isRevokedAsOf(statuses[0], provenAtMs)) return verdict; // The leaf's issuer is the same on every path.
     if (best === null || severity(verdict) < severity(best)) best = verdict;
     for (const [index, status] of statuses.entries()) {
@@ -70,7 +70,7 @@ export async function evaluatePaths(
 
 export const noPathVerdict = (problem: SignatureProblem): PathVerdict => ({
   problem,
-  unchecked: false,
+  isRevocationUnchecked: false,
   revokedLaterAtMs: null,
   path: null,
 });
@@ -84,7 +84,10 @@ function summarise(
   if (unknown.some(({ noSource }) => !noSource)) return noPathVerdict('revocation-unknown');
   const revokedTimes = statuses.flatMap((status) => (status.kind === 'revoked' ? [status.atMs] : []));
   const revokedLaterAtMs = revokedTimes.length > 0 ? Math.min(...revokedTimes) : null;
-  return { problem: null, unchecked: unknown.length > 0, revokedLaterAtMs };
+  return { problem: null, isRevocationUnchecked: unknown.length > 0, revokedLaterAtMs };
 }
 
-const severity = ({ problem }: PathVerdict): number => (problem === null ? 0 : problem === 'revoked' ? 2 : 1);
+function severity({ problem }: PathVerdict): number {
+  if (problem === null) return 0;
+  return problem === 'revoked' ? 2 : 1;
+}

@@ -9,10 +9,10 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 export interface SignerQuery {
   readonly certificate: Uint8Array;
   /** Other certificates and CRLs from the message. They are used for path building, never as anchors. */
-  readonly others: readonly Uint8Array[];
+  readonly extraCertificates: readonly Uint8Array[];
   readonly atMs: number;
   /** A time stamp proves that the signature existed at `atMs`, so later revocations do not affect it. */
-  readonly isProven?: true;
+  readonly isTimeProven?: true;
   /** Absent for a message signature. */
   readonly purpose?: 'time-stamp';
 }
@@ -23,9 +23,9 @@ export interface SignerResult {
   /** Its only known fault is that its chain does not reach a CA that anyone has trusted or distrusted. */
   readonly isIssuerUnknown?: true;
   /** The mail domains, if any, for which this is the gateway certificate. Independent of `problem`. */
-  readonly gatewayOf?: readonly string[];
+  readonly gatewayDomains?: readonly string[];
   /** The same, except that its revocation status could not be checked. */
-  readonly uncheckedGatewayOf?: readonly string[];
+  readonly uncheckedGatewayDomains?: readonly string[];
 }
 
 /** `isPinned`: it was trusted on first use, so its CA may be unknown. */
@@ -39,12 +39,15 @@ export interface CertificateValidator {
   canEncrypt(certificate: EncryptionCandidate, atMs?: number): Promise<boolean>;
   /** Ignores the path if the certificate is explicitly trusted. An unknown status counts as not revoked. */
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
-  /** Builds the path of a certificate that is not yet known. `others` are the accompanying certificates, in DER. */
-  buildEncryptionPath(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<EncryptionPath>;
+  /** Builds the path of a certificate that is not yet known. All certificates are in DER. */
+  buildEncryptionPath(
+    certificate: Uint8Array,
+    extraCertificates: readonly Uint8Array[],
+  ): Promise<EncryptionPath>;
   /** A valid path from these and the stored CAs to a trusted one, or null. Downloads nothing and ignores revocation. */
   findKnownPath(
     certificate: Uint8Array,
-    others: readonly Uint8Array[],
+    extraCertificates: readonly Uint8Array[],
     usage: 'sign' | 'encrypt',
   ): readonly X509Certificate[] | null;
   validateSigner(request: SignerQuery): Promise<SignerResult>;
@@ -65,8 +68,8 @@ export interface EncryptionPath {
 export class LookupFailed extends Error {
   /** `why` is the reason, as text. */
   readonly lookup: FailedLookup;
-  constructor(failure: FailedLookup['failure'], why: string) {
-    super(why);
-    this.lookup = { failure, methods: ['smime'], why };
+  constructor(failure: FailedLookup['failure'], reason: string) {
+    super(reason);
+    this.lookup = { failure, methods: ['smime'], why: reason };
   }
 }

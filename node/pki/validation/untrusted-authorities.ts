@@ -122,10 +122,10 @@ function recordUse(
 }
 
 /** A sender who creates a CA per message evicts their own entries, not those that partners use regularly. */
-function findLeastUsed(all: readonly SeenAuthority[], newest: string): string {
-  const others = all.filter(({ sha256 }) => sha256 !== newest);
-  const [least] = others.sort((a, b) => a.mails - b.mails || a.lastAtMs - b.lastAtMs);
-  return least?.sha256 ?? newest;
+function findLeastUsed(authorities: readonly SeenAuthority[], newest: string): string {
+  const others = authorities.filter(({ sha256 }) => sha256 !== newest);
+  const [leastUsed] = others.sort((a, b) => a.mails - b.mails || a.lastAtMs - b.lastAtMs);
+  return leastUsed?.sha256 ?? newest;
 }
 
 /** Returns an empty list if the file is missing or unreadable. */

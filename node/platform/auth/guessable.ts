@@ -20,7 +20,7 @@ async function loadEstimator(): Promise<ZxcvbnFactory> {
 }
 
 /** Names of months and weekdays. */
-function calendarWords(): string[] {
+function listCalendarWords(): string[] {
   const days = Array.from({ length: 12 }, (_, month) => Date.UTC(2024, month, 1 + month));
   return LANGUAGES.flatMap((language) =>
     days.flatMap((day) => [
@@ -30,7 +30,7 @@ function calendarWords(): string[] {
   );
 }
 /** Computed on first use, because it takes 100 ms. */
-let calendar: readonly string[] | null = null;
+let cachedCalendarWords: readonly string[] | null = null;
 
 export async function isGuessable(
   password: string,
@@ -39,8 +39,8 @@ export async function isGuessable(
 ): Promise<boolean> {
   estimator ??= loadEstimator();
   const names = addresses.flatMap((address) => address.toLowerCase().split(/[^\p{L}\p{N}]+/u));
-  calendar ??= [...new Set(calendarWords().map((word) => word.toLowerCase()))];
-  const words = [...calendar, ...names.filter((name) => name.length > 2)];
+  cachedCalendarWords ??= [...new Set(listCalendarWords().map((word) => word.toLowerCase()))];
+  const words = [...cachedCalendarWords, ...names.filter((name) => name.length > 2)];
   const text = [...password].slice(0, CHARACTERS_MAX).join('');
   return (await estimator).check(text, words).guesses < guessesMin;
 }

@@ -18,16 +18,16 @@ const ENTRIES_MAX = 20_000; // About 4 MB. The oldest entries are evicted first.
 interface Entry {
   failures: number;
   blockedUntilMs: number;
-  lastMs: number;
+  lastAttemptMs: number;
 }
 
 export interface Lockout {
   /** Returns the milliseconds to wait. If that is 0, the attempt may proceed and is counted as failed. */
   attempt(account: string, address: string, nowMs: number): number;
   /** Undoes the attempt made at `atMs`, which was neither right nor wrong. Earlier failures still count. */
-  withdraw(account: string, address: string, atMs: number): void;
+  undoAttempt(account: string, address: string, atMs: number): void;
   /** Clears the failures of the account and the address. */
-  succeeded(account: string, address: string): void;
+  recordSuccess(account: string, address: string): void;
 }
 
 /** Groups IPv6 addresses by /64, since a site has at least that (RFC 6177 §2). IPv4 addresses are returned unchanged. */
@@ -50,13 +50,13 @@ export function createLockout(): Lockout {
   ];
   const getEntry = (key: string, nowMs: number): Entry => {
     const existing = entries.get(key);
-    if (existing && nowMs < existing.lastMs) {
+    if (existing && nowMs < existing.lastAttemptMs) {
       // The clock was set back. Shift the delay so that it does not grow.
-      existing.blockedUntilMs -= existing.lastMs - nowMs;
-      existing.lastMs = nowMs;
+      existing.blockedUntilMs -= existing.lastAttemptMs - nowMs;
+      existing.lastAttemptMs = nowMs;
     }
-    if (existing && nowMs - existing.lastMs < FORGET_AFTER_MS) return existing;
-    return { failures: 0, blockedUntilMs: 0, lastMs: nowMs };
+    if (existing && nowMs - existing.lastAttemptMs < FORGET_AFTER_MS) return existing;
+    return { failures: 0, blockedUntilMs: 0, lastAttemptMs: nowMs };
   };
   return {
     attempt(account, address, nowMs) {
@@ -66,7 +66,7 @@ export function createLockout(): Lockout {
       for (const [key, maxMs] of keys) {
         const entry = getEntry(key, nowMs);
         entry.failures += 1;
-        entry.lastMs = nowMs;
+        entry.lastAttemptMs = nowMs;
         const excessFailures = entry.failures - FREE_FAILURES;
         if (excessFailures >= 0)
           entry.blockedUntilMs = nowMs + Math.min(DELAY_FIRST_MS * 2 ** excessFailures, maxMs);
@@ -79,15 +79,15 @@ export function createLockout(): Lockout {
       }
       return 0;
     },
-    withdraw(account, address, atMs) {
+    undoAttempt(account, address, atMs) {
       for (const [key] of lockoutKeys(account, address)) {
         const entry = entries.get(key);
         if (entry === undefined) continue;
         entry.failures -= 1;
-        if (entry.lastMs === atMs) entry.blockedUntilMs = 0;
+        if (entry.lastAttemptMs === atMs) entry.blockedUntilMs = 0;
       }
     },
-    succeeded(account, address) {
+    recordSuccess(account, address) {
       for (const [key] of lockoutKeys(account, address)) entries.delete(key);
     },
   };

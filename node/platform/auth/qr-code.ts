@@ -1,7 +1,7 @@
 /** Renders QR codes locally, so that no external service sees their content. */
 
 /** Returns a `data:` URL. The library is loaded on first use. */
-export async function qrCodeImage(text: string): Promise<string> {
+export async function renderQrCode(text: string): Promise<string> {
   const [{ generate }, { toSvgSource }] = await Promise.all([
     import('lean-qr'),
     import('lean-qr/extras/svg'),

@@ -52,35 +52,35 @@ export function watchClock({ clockComparison: path }: Layout, log: Log): ClockWa
   // A service unit from an earlier version does not allow the file.
   const isAllowed = process.permission?.has('fs.read', path) !== false;
   const parse = (text: string): Comparison => comparisonSchema.parse(JSON.parse(text));
-  const comparison = isAllowed ? watchPublishedFile(path, parse, log) : () => null;
-  const watch = createClockWatch(comparison, Date.now, () => performance.now());
+  const getComparison = isAllowed ? watchPublishedFile(path, parse, log) : () => null;
+  const watch = createClockWatch(getComparison, Date.now, () => performance.now());
   setInterval(watch.detectSteps, POLL_MS).unref(); // So that all processes notice a step at the same time.
   return watch;
 }
 
 /** A step is a change of the wall clock that the monotonic clock (`elapsedMs`) does not share. */
 export function createClockWatch(
-  comparison: () => Comparison | null,
+  getComparison: () => Comparison | null,
   nowMs: () => number,
   elapsedMs: () => number,
 ): ClockWatch & { detectSteps(): void } {
   const startedMs = elapsedMs();
   let originMs = nowMs() - startedMs;
-  let steps: readonly { deltaMs: number; latestMs: number; seenMs: number }[] = [];
+  let steps: readonly { deltaMs: number; wallBeforeStepMs: number; monotonicMs: number }[] = [];
 
-  function currentSteps(): typeof steps {
+  function updateSteps(): typeof steps {
     const wallMs = nowMs();
-    const seenMs = elapsedMs();
-    const deltaMs = wallMs - seenMs - originMs;
+    const monotonicMs = elapsedMs();
+    const deltaMs = wallMs - monotonicMs - originMs;
     originMs += deltaMs;
     if (Math.abs(deltaMs) > CLOCK_TOLERANCE_MS)
-      steps = [...steps, { deltaMs, latestMs: wallMs - deltaMs, seenMs }].slice(-STEPS_MAX);
+      steps = [...steps, { deltaMs, wallBeforeStepMs: wallMs - deltaMs, monotonicMs }].slice(-STEPS_MAX);
     return steps;
   }
 
   /** The offsets of the other gateways' clocks from ours, or none if ours is trusted. */
   function disputedOffsets(): number[] {
-    const { atMs, offsetsMs } = comparison() ?? { atMs: nowMs(), offsetsMs: [] };
+    const { atMs, offsetsMs } = getComparison() ?? { atMs: nowMs(), offsetsMs: [] };
     const clocks = [0, ...offsetsMs].map((offsetMs) => ({ offsetMs }));
     const disputed = isClockTrusted({ offsetMs: 0 }, clocks) ? [] : offsetsMs;
     // The clock may have been set while the gateway was off.
@@ -90,18 +90,18 @@ export function createClockWatch(
   }
 
   return {
-    detectSteps: currentSteps,
+    detectSteps: updateSteps,
     uncertainty() {
-      const recent = currentSteps().filter(({ seenMs }) => elapsedMs() - seenMs < STEP_SETTLE_MS);
+      const recent = updateSteps().filter(({ monotonicMs }) => elapsedMs() - monotonicMs < STEP_SETTLE_MS);
       const offsets = [...disputedOffsets(), ...recent.map(({ deltaMs }) => -deltaMs)];
       if (offsets.length === 0) return null;
       return { earlierMs: Math.max(0, ...offsets.map((ms) => -ms)), laterMs: Math.max(0, ...offsets) };
     },
     slackMs(sinceMs) {
-      const later = currentSteps().filter(({ latestMs }) => sinceMs <= latestMs);
-      const offsets = [...(comparison()?.offsetsMs ?? []), ...disputedOffsets()].map(Math.abs);
+      const laterSteps = updateSteps().filter(({ wallBeforeStepMs }) => sinceMs <= wallBeforeStepMs);
+      const offsets = [...(getComparison()?.offsetsMs ?? []), ...disputedOffsets()].map(Math.abs);
       const driftMs = Math.max(0, ...offsets.filter((ms) => ms > CLOCK_TOLERANCE_MS));
-      return Math.round(Math.max(driftMs, ...later.map(({ deltaMs }) => Math.abs(deltaMs))));
+      return Math.round(Math.max(driftMs, ...laterSteps.map(({ deltaMs }) => Math.abs(deltaMs))));
     },
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The time by which stored data expires. Deletion cannot be undone, so after a large jump ahead there is no such time
+ * Guards retention against a wrong clock. Deletion cannot be undone, so after a large jump ahead it pauses
  * until the clock has been set back, or has kept its new time for PAUSE_MS. The state is saved, to outlast a restart.
  */
 import { z } from 'zod';
@@ -9,7 +9,7 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 
 const STEP_MS_MAX = DAY_MS; // Allows for a corrected time zone, or a machine that was suspended overnight.
-const DOWNTIME_MS_MAX = 180 * DAY_MS; // Downtime looks like a jump. A wrong year is more likely than a longer one.
+const DOWNTIME_MS_MAX = 180 * DAY_MS; // Downtime looks like a jump. Beyond this, a wrong clock is more likely.
 const PAUSE_MS = 3 * DAY_MS; // Outlasts a weekend.
 const SAVE_INTERVAL_MS = 7 * DAY_MS; // Rarely, so that the disk of an idle gateway can rest.
 
@@ -17,7 +17,7 @@ const stateSchema = z.object({ trustedMs: z.number(), jumpedToMs: z.number().nul
 
 export interface RetentionClock {
   /** Whether data may be deleted on the assumption that it is now `nowMs`. Call it regularly. */
-  accepts(nowMs: number): boolean;
+  allowsDeletion(nowMs: number): boolean;
   /** When deletion resumes, or null if it is not paused. */
   pausedUntilMs(): number | null;
 }
@@ -53,10 +53,10 @@ export function createRetentionClock(
   }
 
   return {
-    accepts(nowMs) {
+    allowsDeletion(nowMs) {
       const sinceJumpMs = nowMs - (jumpedToMs ?? nowMs);
-      const isSetAgain = sinceJumpMs < -HOUR_MS || sinceJumpMs > DOWNTIME_MS_MAX;
-      if (jumpedToMs === null || isSetAgain) jumpedToMs = isJump(nowMs) ? nowMs : null;
+      const wasClockSetAgain = sinceJumpMs < -HOUR_MS || sinceJumpMs > DOWNTIME_MS_MAX;
+      if (jumpedToMs === null || wasClockSetAgain) jumpedToMs = isJump(nowMs) ? nowMs : null;
       else if (sinceJumpMs >= PAUSE_MS) jumpedToMs = null;
       if (jumpedToMs === null) {
         trustedMs = nowMs;

@@ -38,10 +38,12 @@ export function isRange(text: string): boolean {
   return (
     isIP(address) !== 0 &&
     extra.length === 0 &&
-    (prefix === undefined || (/^\d{1,3}$/.test(prefix) && +prefix <= bits))
+    (prefix === undefined || (/^\d{1,3}$/.test(prefix) && Number(prefix) <= bits))
   );
 }
 
+const SMTP_PORT = 25;
+const PORT_MAX = 65_535;
 const PROXY_NAMES = ['loopback', 'linklocal', 'uniquelocal'];
 
 /**
@@ -74,7 +76,7 @@ export function parseHost(input: string): HostAndPort | null {
     );
   const [, bracketed = '', plain = '', port] = parts ?? [];
   if (parts === null || (bracketed.includes(':') && isIP(bracketed) === 0)) return null;
-  if (port !== undefined && (Number(port) === 0 || Number(port) > 65_535)) return null;
+  if (port !== undefined && (Number(port) === 0 || Number(port) > PORT_MAX)) return null;
   return { host: bracketed || plain, port: port === undefined ? null : Number(port) };
 }
 
@@ -84,7 +86,7 @@ export function parseNextHop(input: string): HostAndPort | null {
     /^mx:(\*|[^\s:/@[\],;*]*[^\s:/@[\],;*\d][^\s:/@[\],;*]*)(?::(\d{1,5}))?$/i.exec(input.trim()) ?? [];
   if (domain === '') return parseHost(input);
   const name = domain === '*' ? domain : canonicalDomain(domain);
-  if (name === null || Number(port ?? 25) === 0 || Number(port ?? 25) > 65_535) return null;
+  if (name === null || Number(port ?? SMTP_PORT) === 0 || Number(port ?? SMTP_PORT) > PORT_MAX) return null;
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };
 }
 

@@ -24,7 +24,7 @@ export interface SettingsDraft {
   readonly after: string;
   /** The cluster's shared settings before and after the change. */
   readonly shared: Readonly<Record<'before' | 'after', readonly SharedValue[]>>;
-  /** The result of both. */
+  /** The effective settings after the change. */
   readonly settings: Settings;
 }
 
@@ -34,7 +34,7 @@ type RunningSettings = Pick<Settings, 'file' | 'data'>;
 export const settingsFilePath = ({ file }: RunningSettings): string => file ?? resolve(SETTINGS_FILE);
 
 /** The file's text or, if there is no file, an equivalent of the defaults. */
-export function settingsText(running: RunningSettings): string {
+export function loadSettingsText(running: RunningSettings): string {
   const file = settingsFilePath(running);
   if (!existsSync(file)) {
     const relativeData = relative(dirname(file), running.data);
@@ -55,12 +55,12 @@ export function settingsText(running: RunningSettings): string {
 export function draftSettings(
   running: RunningSettings,
   changes: readonly EntryChange[],
-  shared: SettingsDraft['shared'] = unchangedShared(running),
+  shared: SettingsDraft['shared'] = readCurrentShared(running),
 ): SettingsDraft {
   const file = settingsFilePath(running);
   const read = (text: string, values: readonly SharedValue[]): Settings =>
     parseSettingsText({ text, findEncodingLoss: () => null }, file, basename(file), running.data, values);
-  const before = settingsText(running);
+  const before = loadSettingsText(running);
   const after = changes.length === 0 ? before : applyYamlChanges(before, changes);
   if (after === null)
     throw new SettingsError(`${file}: this entry is shared with others by an anchor (&): change it by hand`);
@@ -71,14 +71,14 @@ export function draftSettings(
 
 /** Throws if `after` has an entry without effect, or an implausible number, that `before` did not have. */
 export function rejectNewFindings(before: Settings, after: Settings): void {
-  const findings = ({ ignored = [], warnings = [] }: Settings) => [...ignored, ...warnings];
-  const known = new Set(findings(before).map(({ problem }) => problem));
-  const newFindings = findings(after).filter(({ problem }) => !known.has(problem));
+  const listFindings = ({ ignored = [], warnings = [] }: Settings) => [...ignored, ...warnings];
+  const known = new Set(listFindings(before).map(({ problem }) => problem));
+  const newFindings = listFindings(after).filter(({ problem }) => !known.has(problem));
   if (newFindings.length > 0)
     throw new SettingsError(newFindings.map((finding) => `${finding.place}: ${finding.problem}`).join('\n'));
 }
 
-function unchangedShared({ data }: RunningSettings): SettingsDraft['shared'] {
+function readCurrentShared({ data }: RunningSettings): SettingsDraft['shared'] {
   const { values } = readSharedFile(data);
   return { before: values, after: values };
 }
@@ -118,7 +118,7 @@ const fileMode = (file: string): number => (existsSync(file) ? statSync(file).mo
 export function writeSettings({ file, before, after, settings }: SettingsDraft): void {
   if (!canWriteSettings(settings))
     throw new SettingsError(`The gateway's user may not write ${file} or its folder: change it by hand`);
-  if (settingsText(settings) !== before)
+  if (loadSettingsText(settings) !== before)
     throw new SettingsError(`${file} was changed in the meantime: reload it`);
   replaceAtomically(backupPath(file), existsSync(file) ? readFileSync(file) : before, fileMode(file));
   replaceAtomically(resolveSymlink(file), after, fileMode(file));

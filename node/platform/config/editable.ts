@@ -24,7 +24,7 @@ export interface SettingForm {
   readonly syntax?: 'domain';
 }
 
-export interface Editing {
+export interface EditPolicy {
   readonly role: ManagingRole;
   /**
    * - `common` (the default): a cluster can share it, and warns if it differs between gateways
@@ -37,13 +37,13 @@ export interface Editing {
   readonly form?: SettingForm;
 }
 
-const declarations = new WeakMap<z.core.$ZodType, Editing>();
+const editPolicies = new WeakMap<z.core.$ZodType, EditPolicy>();
 
 /** Must wrap the setting's whole schema, including its default. Returns a copy, because settings share schemas. */
-export function editable<Schema extends z.ZodType>(schema: Schema, editing: Editing): Schema {
+export function editable<Schema extends z.ZodType>(schema: Schema, policy: EditPolicy): Schema {
   const copy = schema.clone();
-  declarations.set(copy, editing);
+  editPolicies.set(copy, policy);
   return copy;
 }
 
-export const findEditing = (schema: z.core.$ZodType): Editing | undefined => declarations.get(schema);
+export const findEditPolicy = (schema: z.core.$ZodType): EditPolicy | undefined => editPolicies.get(schema);

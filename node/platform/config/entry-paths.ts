@@ -9,9 +9,9 @@ export const isPlainObject = (value: unknown): value is PlainObject =>
 export function withEntry(root: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
   if (key === undefined) return value;
   if (value === undefined && !(isPlainObject(root) && Object.hasOwn(root, key))) return root;
-  const parts = isPlainObject(root) ? root : {};
-  const inner = withEntry(Object.hasOwn(parts, key) ? parts[key] : undefined, rest, value);
+  const entries = isPlainObject(root) ? root : {};
+  const inner = withEntry(Object.hasOwn(entries, key) ? entries[key] : undefined, rest, value);
   return Object.fromEntries(
-    Object.entries({ ...parts, [key]: inner }).filter(([, item]) => item !== undefined),
+    Object.entries({ ...entries, [key]: inner }).filter(([, item]) => item !== undefined),
   );
 }

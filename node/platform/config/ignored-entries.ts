@@ -68,7 +68,7 @@ export function withoutIgnored(
 const NO_PASSWORD = 'this gateway has no password for the route';
 
 /** The ignored entries as of now. Entering a route's password takes effect without a restart. */
-export function currentlyIgnored({ data, send, ignored = [] }: Settings): readonly IgnoredSetting[] {
+export function listIgnoredSettings({ data, send, ignored = [] }: Settings): readonly IgnoredSetting[] {
   const isMissing = send.routes.some(
     (route) => route.user !== undefined && !route.passwordFile && !hasStoredPassword(data, route),
   );
@@ -121,10 +121,10 @@ function withCompleteTlsFiles(
   portal: NonNullable<Settings['portal']>,
   report: Report,
 ): NonNullable<Settings['portal']> {
-  const { tlsCertificate, tlsKey, ...plain } = portal;
+  const { tlsCertificate, tlsKey, ...portalWithoutTls } = portal;
   if ((tlsCertificate === undefined) === (tlsKey === undefined)) return portal;
   const [configured, missing] =
     tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
   report(['portal', configured], `needs ${missing} as well: the portal is using plain HTTP`);
-  return plain;
+  return portalWithoutTls;
 }

@@ -59,7 +59,7 @@ function buildPaths(root: string) {
     /** Public OCSP requests forwarded by `publish`, and nothing else. */
     ocspSocket: path('run', 'ocsp.sock'),
     /** The key and certificates with which `validate` signs OCSP responses (node/pki/tls/). */
-    responder: path('validate', 'responder'),
+    ocspResponder: path('validate', 'responder'),
     /** Downloaded CRLs. Only `validate`. */
     fetchedCrls: path('validate', 'lists'),
     /** Renders HTML to PDF pages. */
@@ -82,7 +82,7 @@ function buildPaths(root: string) {
     receiveConnectionRules: path('spool', 'receive-door.json'),
     /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
     receivePolicyUntil: path('spool', 'receive-policy-until'),
-    /** Served by `protect`: tells `receive` until when those files are current (node/mail/protect/receive-config/policy-lease.ts). */
+    /** Served by `protect`: tells `receive` when those files expire (node/mail/protect/receive-config/policy-lease.ts). */
     policyUntilSocket: path('run', 'policy-until.sock'),
     /** Devices that may authenticate. Written by `protect`, read by `receive`. */
     receiveDevices: path('spool', 'receive-devices.json'),
@@ -97,7 +97,7 @@ function buildPaths(root: string) {
     /** Unlinked temporary files for large messages, so it always looks empty. Only `protect`. */
     scratch: path('spool', 'scratch'),
     /** Cluster only: sealed originals of messages that are processed but not yet delivered, in case another copy is needed. */
-    spoolKept: path('spool', 'kept'),
+    spoolRetained: path('spool', 'kept'),
     /** Cluster only: the progress already made on adopted messages. Written by `peer`, read by `protect`. */
     spoolDone: path('spool', 'done'),
     /** Cluster only: how messages are named and copied. Written by `peer`, read by `receive` and `protect`. */
@@ -142,7 +142,7 @@ function buildPaths(root: string) {
     /** Where `protect` writes those messages before moving them into the spool. Same file system as `spoolReady`. */
     webmailIncoming: path('spool', 'webmail'),
     webmailSpare: path('spool', 'webmail-spare'),
-    /** Where `protect` writes the originals of its own notifications before moving them into `spoolKept`. */
+    /** Where `protect` writes the originals of its own notifications before moving them into `spoolRetained`. */
     systemMailIncoming: path('spool', 'system'),
     /** The status of the webmail servers. Written by `send`, read by `web`. */
     webmailState: path('queue', 'state', 'webmail.json'),
@@ -170,7 +170,7 @@ function buildPaths(root: string) {
     conversations: path('conversations'),
     /** The files of the `web` process. */
     web: path('web'),
-    /** What `web` derives from the trace journals and their copies. It reaches further back than they do. */
+    /** Indexes and counts that `web` builds from the trace journals and their copies, and keeps longer. */
     traceIndex: path('web', 'trace-index'),
     traceCopyIndexes: path('web', 'trace-copies'),
     reportCounts: path('web', 'report-counts'),
@@ -212,12 +212,12 @@ function buildPaths(root: string) {
     /** etcd's data, process id and log, one folder per generation. */
     etcd: path('etcd'),
     /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
-    unpacked: path('unpacked'),
+    unpackedBackup: path('unpacked'),
     /**
      * The backup that this folder was restored from, until that is recorded in the log. Written by `sealgate restore`,
      * read by `web`.
      */
-    restored: path('web', 'restored.json'),
+    restoreMarker: path('web', 'restored.json'),
     /** Copies of messages accepted by other gateways, one folder per owner. Only `peer`. */
     shadow: path('shadow'),
     /** The number of copies. Written by `peer`, read by `web`. */

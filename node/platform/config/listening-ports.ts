@@ -32,8 +32,8 @@ export function listListeningPorts(settings: Settings): [SettingPath, number | '
 /** keepalived needs the health endpoint. Unless it is configured, it takes a loopback port that no other setting names. */
 export function resolveHealthEndpoint(settings: Settings): Settings['health'] {
   if (settings.health || settings.service.addresses.length === 0) return settings.health;
-  const taken = listListeningPorts(settings).map(([, port]) => port);
+  const usedPorts = listListeningPorts(settings).map(([, port]) => port);
   let port = HEALTH_PORT;
-  while (taken.includes(port)) port += 1;
+  while (usedPorts.includes(port)) port += 1;
   return { address: '127.0.0.1', port };
 }

@@ -14,7 +14,7 @@ import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
-import { findOpenRelay } from './never-inside.ts';
+import { findOpenRelay } from './open-relay-guard.ts';
 import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
@@ -28,17 +28,17 @@ import { readSharedFile } from './shared-file.ts';
 /** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
 function withDemoRoute(settings: Settings): Settings {
   const mailbox = { host: '127.0.0.1', port: settings.mailboxPort, tls: 'none' as const };
-  const named = settings.send.routes.flatMap(({ name, organisation }) =>
+  const namedRoutes = settings.send.routes.flatMap(({ name, organisation }) =>
     name === undefined ? [] : [{ ...mailbox, domain: '', name, organisation }],
   );
-  return { ...settings, send: { ...settings.send, routes: [{ domain: '*', ...mailbox }, ...named] } };
+  return { ...settings, send: { ...settings.send, routes: [{ domain: '*', ...mailbox }, ...namedRoutes] } };
 }
 
 /** Removes a disabled `webmail` section. Without any section, demo mode (`tryOut`) runs its own server. */
 function resolveWebmailSection(settings: Settings): Settings {
-  const { webmail, ...others } = settings;
+  const { webmail, ...withoutWebmail } = settings;
   if (webmail === undefined) return settings.tryOut ? { ...settings, hasDemoWebmail: true } : settings;
-  return webmail.builtIn === false ? others : settings;
+  return webmail.builtIn === false ? withoutWebmail : settings;
 }
 
 /** `web` writes the shared settings, even if `sealgate.yaml` is read-only. They must not give it a file or a program. */
@@ -56,11 +56,11 @@ function rejectUnshareable(
     throw new SettingsError(`shared setting ${entry}: only ${SETTINGS_FILE} can set this`);
 }
 
-/** `name` is the file name for error messages. `dataFolder` resolves the data folder as the file names it. */
+/** `name` is the file name for error messages. `resolveDataFolder` resolves the data folder as the file names it. */
 function parseSettings(
   text: string,
   name: string,
-  dataFolder: (data: string) => string,
+  resolveDataFolder: (data: string) => string,
   values?: readonly SharedValue[],
 ): Settings {
   const yaml = readYaml(text, { isLenient: true });
@@ -69,7 +69,9 @@ function parseSettings(
       yaml.problems.map(({ line, message }) => `${name}:${line}: ${message}`).join('\n'),
     );
   const fileValues = yaml.value ?? {};
-  const data = dataFolder(settingsSchema.shape.data.safeParse(valueAt(fileValues, ['data'])).data ?? '');
+  const data = resolveDataFolder(
+    settingsSchema.shape.data.safeParse(valueAt(fileValues, ['data'])).data ?? '',
+  );
   const { merged, names: shared } = mergeShared(fileValues, values ?? readSharedFile(data).values);
   const formatLocation = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
     const entry = path.join('.') || '(top)';
@@ -77,7 +79,7 @@ function parseSettings(
     const isShared = shared.some((sharedName) => `${fullPath.join('.')}.`.startsWith(`${sharedName}.`));
     return isShared && valueAt(fileValues, fullPath) === undefined
       ? `shared setting ${entry}`
-      : `${name}:${yaml.lineOf(fullPath)}: ${entry}`;
+      : `${name}:${yaml.getLine(fullPath)}: ${entry}`;
   };
   // Compiling the schema would take longer than this one use of it.
   const parsed = settingsSchema.safeParse(merged, { jitless: true });
@@ -106,8 +108,8 @@ function parseSettings(
     return { ...resolveWebmailSection(settings), ignored, warnings };
   }
   const messages = parsed.error.issues.map((issue) => {
-    const unknown = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
-    return `${formatLocation(issue.path, unknown)}: ${valueProblem(issue, valueAt(merged, issue.path))}`;
+    const unknownKeys = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
+    return `${formatLocation(issue.path, unknownKeys)}: ${valueProblem(issue, valueAt(merged, issue.path))}`;
   });
   throw new SettingsError(messages.join('\n'));
 }
@@ -117,9 +119,13 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
   const path = resolve(file ?? SETTINGS_FILE);
   if (!existsSync(path)) {
     if (file) throw new SettingsError(`${file}: no such file`);
-    const dataFolder = (data: string): string => resolve(dataDir ?? data);
-    const { ignored, warnings, ...settings } = parseSettings('tryOut: true', SETTINGS_FILE, dataFolder);
-    return { ...withDemoRoute(settings), data: dataFolder(settings.data) };
+    const resolveDataFolder = (data: string): string => resolve(dataDir ?? data);
+    const { ignored, warnings, ...settings } = parseSettings(
+      'tryOut: true',
+      SETTINGS_FILE,
+      resolveDataFolder,
+    );
+    return { ...withDemoRoute(settings), data: resolveDataFolder(settings.data) };
   }
   const name = file ?? SETTINGS_FILE;
   return parseSettingsText(readSettingsText(path, name), path, name, dataDir);
@@ -133,8 +139,9 @@ export function parseSettingsText(
   dataDir: string | undefined,
   shared?: readonly SharedValue[],
 ): Settings {
-  const dataFolder = (data: string): string => (dataDir ? resolve(dataDir) : resolve(path, '..', data));
-  const parsed = parseSettings(text, name, dataFolder, shared);
+  const resolveDataFolder = (data: string): string =>
+    dataDir ? resolve(dataDir) : resolve(path, '..', data);
+  const parsed = parseSettings(text, name, resolveDataFolder, shared);
   const { ignored = [] } = parsed;
   const settings = withAbsolutePaths(join(path, '..'), settingsSchema, parsed);
   const encodingProblem = findEncodingLoss(parsed);
@@ -142,7 +149,7 @@ export function parseSettingsText(
     ...settings,
     ignored: encodingProblem === null ? ignored : [...ignored, encodingProblem],
     file: path,
-    data: dataFolder(parsed.data),
+    data: resolveDataFolder(parsed.data),
   };
   return settings.tryOut ? withDemoRoute(result) : result;
 }
@@ -160,10 +167,10 @@ type Path = readonly (string | number)[];
 
 const parsePaths = (names: string): Path[] => names.split(/\s+/).map((name) => name.split('.'));
 
-const LISTENERS =
+const LISTENER_ADDRESS_PATHS =
   parsePaths(`receive.submission.address web.address web.crl.address portal.address publish.address
   validate.ocsp.address webmail.address`);
-const HOST_ADDRESSES =
+const HOST_ADDRESS_PATHS =
   parsePaths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
   cluster.peer.advertise cluster.etcd.address cluster.etcd.advertiseHost`);
 
@@ -177,9 +184,9 @@ function findServiceConflict(settings: Settings): { path: Path; problem: string 
   const isVirtual = createPeerMatcher(addresses.map((cidr) => cidr.replace(/\/.*/, '')));
   const listeners = [
     ...settings.receive.listeners.map((_, index) => ['receive', 'listeners', index, 'address']),
-    ...LISTENERS,
+    ...LISTENER_ADDRESS_PATHS,
   ];
-  for (const path of [...listeners, ...HOST_ADDRESSES]) {
+  for (const path of [...listeners, ...HOST_ADDRESS_PATHS]) {
     const value = String(valueAt(settings, path) ?? '');
     const host = path.at(-1) === 'advertise' ? value.replace(/^\[|\]?:\d+$/g, '') : value;
     if (host.toLowerCase() === name)
@@ -188,7 +195,7 @@ function findServiceConflict(settings: Settings): { path: Path; problem: string 
         problem: `${host} is also service.name, which leads to either gateway. Use two different names`,
       };
     if (!isVirtual(host)) continue;
-    const advice = HOST_ADDRESSES.includes(path)
+    const advice = HOST_ADDRESS_PATHS.includes(path)
       ? "Use one of this machine's own addresses"
       : `Use ${isIP(host) === 6 ? '::' : '0.0.0.0'} or this machine's own address in that subnet; both also answer on ${host}`;
     return {

@@ -28,7 +28,7 @@ function readGatewayLocation(fileValues: unknown): GatewayLocation {
 }
 
 /** The shared values that apply to the gateway with this file, whether or not the file overrides them. */
-export function applicableValues(fileValues: unknown, values: readonly SharedValue[]): SharedValue[] {
+export function selectApplicableValues(fileValues: unknown, values: readonly SharedValue[]): SharedValue[] {
   const isDemo = valueAt(fileValues, ['tryOut']) === true;
   return resolveSharedValues(values, readGatewayLocation(fileValues)).filter(
     ({ name }) => !(isDemo && isOffInDemoMode(name)),
@@ -63,7 +63,7 @@ export function mergeShared(
 ): { merged: unknown; names: string[] } {
   let merged = fileValues;
   const names: string[] = [];
-  for (const shared of applicableValues(fileValues, values)) {
+  for (const shared of selectApplicableValues(fileValues, values)) {
     const path = shared.name.split('.');
     // The schema rejects a file with a section of the wrong type, which merging would hide.
     const sections = path.map((_, depth) => valueAt(fileValues, path.slice(0, depth)));

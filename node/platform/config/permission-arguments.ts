@@ -1,6 +1,6 @@
 /**
  * Builds the Node.js permission options that confine a process to the files it needs. The code, `package.json`, the
- * settings and the levels are always readable. Add-ons, worker threads, child processes and the inspector stay
+ * settings and the `levels` folder are always readable. Add-ons, worker threads, child processes and the inspector stay
  * forbidden.
  *
  * Folders are created here, because the process could not create them, and because Node.js extends a permission to a
@@ -18,14 +18,14 @@ import { SETTINGS_FILE } from './settings-path.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** Never the whole root, which may contain the demo's data folder. */
-const CODE = ['package.json', 'dist/*', 'node/*', 'domain/*', 'locales/*', 'node_modules/*'].map(
+const CODE_PATHS = ['package.json', 'dist/*', 'node/*', 'domain/*', 'locales/*', 'node_modules/*'].map(
   (path) => `${ROOT}${path}`,
 );
 /** When Sealgate is installed with npm, its dependencies are next to it. */
 const PARENT = dirname(ROOT);
-const PACKAGES = basename(PARENT) === 'node_modules' ? [`${PARENT}/*`] : [];
+const PACKAGE_PATHS = basename(PARENT) === 'node_modules' ? [`${PARENT}/*`] : [];
 /** Node.js 26 requires this for every socket, including Unix sockets. Node.js 24 allows them all, and rejects the option. */
-const NETWORK = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : [];
+const NETWORK_ARGUMENTS = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : [];
 
 export interface FileAccess {
   /** Files that it reads. A trailing `*` is a wildcard, and undefined entries are skipped. */
@@ -41,7 +41,7 @@ export interface FileAccess {
 /** For a process that may read nothing but the program, and needs no sockets. */
 export const programOnlyArguments = (): string[] => [
   '--permission',
-  ...[...CODE, ...PACKAGES].map((path) => `--allow-fs-read=${path}`),
+  ...[...CODE_PATHS, ...PACKAGE_PATHS].map((path) => `--allow-fs-read=${path}`),
 ];
 
 export function permissionArguments(settings: Settings, access: FileAccess): string[] {
@@ -57,7 +57,7 @@ export function permissionArguments(settings: Settings, access: FileAccess): str
   ];
   return [
     ...programOnlyArguments(),
-    ...NETWORK,
+    ...NETWORK_ARGUMENTS,
     ...readable.map((path) => `--allow-fs-read=${path}`),
     ...writable.map((path) => `--allow-fs-write=${path}`),
   ];

@@ -38,7 +38,7 @@ type YamlResult =
       readonly value: unknown;
       readonly warnings: readonly YamlWarning[];
       /** The line of the entry, or of its nearest existing ancestor. */
-      lineOf(path: readonly PropertyKey[]): number;
+      getLine(path: readonly PropertyKey[]): number;
     }
   | { readonly problems: readonly YamlProblem[] };
 
@@ -87,7 +87,7 @@ export function readYaml(text: string, options: ReadOptions = {}): YamlResult {
   try {
     const value: unknown = document.toJS({ maxAliasCount: ALIASES_MAX });
     const warnings = [...ambiguous, ...implausible].sort((a, b) => a.line - b.line);
-    return { value, warnings, lineOf: (path) => lineAt(findOffset(document, path)) };
+    return { value, warnings, getLine: (path) => lineAt(findOffset(document, path)) };
   } catch (error) {
     return { problems: [{ line: 1, message: (error as Error).message }] };
   }

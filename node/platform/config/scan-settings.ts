@@ -5,16 +5,17 @@ import { editable } from './editable.ts';
 import { filePath, positive } from './setting-schemas.ts';
 
 const MB = 1024 * 1024;
+const CLAMD_PORT = 3310;
 const DEBIAN_CLAMD_SOCKET = '/run/clamav/clamd.ctl';
 
 /** The size limits are those of Debian's configurations, beyond which clamd and c-icap report unread content as clean. */
-const TYPES = {
+const SCANNER_TYPES = {
   clamd: { sizeBytesMax: 25 * MB, expected: 'a host name or address, also with a port' },
   icap: { sizeBytesMax: 5 * MB, expected: 'a URL such as icap://scanner.example.org/avscan' },
   rspamd: { sizeBytesMax: 25 * MB, expected: 'a URL such as http://scanner.example.org:11333' },
 } as const;
 
-const PORTS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+const DEFAULT_PORTS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   icap: { 'icap:': 1344, 'icaps:': 11_344 },
   rspamd: { 'http:': 80, 'https:': 443 },
 };
@@ -45,10 +46,10 @@ export function scannerAddress({ type, server, socket }: Scanner): ScannerAddres
   if (type === 'clamd') {
     if (server === undefined) return { path: socket ?? DEBIAN_CLAMD_SOCKET };
     const parsed = parseHost(server);
-    return parsed && { host: parsed.host, port: parsed.port ?? 3310, isTls: false };
+    return parsed && { host: parsed.host, port: parsed.port ?? CLAMD_PORT, isTls: false };
   }
   const url = URL.parse(server ?? '');
-  const port = url && PORTS[type]?.[url.protocol];
+  const port = url && DEFAULT_PORTS[type]?.[url.protocol];
   if (!url || !port || url.hostname === '' || url.username || url.password) return null;
   const host = url.hostname.replace(/^\[|\]$/g, '');
   return { host, port: Number(url.port || port), isTls: url.protocol.endsWith('s:') };
@@ -59,16 +60,16 @@ export const scannerName = ({ type, server, socket }: Scanner): string =>
   type === 'icap' ? (server ?? type) : `${type} ${server ?? socket ?? DEBIAN_CLAMD_SOCKET}`;
 
 export const scannerSizeLimit = ({ type, sizeBytesMax }: Scanner): number =>
-  sizeBytesMax ?? TYPES[type].sizeBytesMax;
+  sizeBytesMax ?? SCANNER_TYPES[type].sizeBytesMax;
 
 /** The size limit for a file in an archive. An ICAP server's limit is on the request, not on the engine behind it. */
-export const memberSizeLimit = (scanner: Scanner): number =>
-  Math.max(scannerSizeLimit(scanner), scanner.type === 'icap' ? TYPES.clamd.sizeBytesMax : 0);
+export const archiveMemberSizeLimit = (scanner: Scanner): number =>
+  Math.max(scannerSizeLimit(scanner), scanner.type === 'icap' ? SCANNER_TYPES.clamd.sizeBytesMax : 0);
 
 const scanner = scannerFields.superRefine((row, context) => {
   const report = (key: keyof Scanner, message: string): void =>
     context.addIssue({ code: 'custom', path: [key], message });
-  if (scannerAddress(row) === null) report('server', TYPES[row.type].expected);
+  if (scannerAddress(row) === null) report('server', SCANNER_TYPES[row.type].expected);
   if (row.socket !== undefined && (row.type !== 'clamd' || row.server !== undefined))
     report('socket', 'only for clamd, instead of server');
   for (const key of ['passwordFile', 'virusSymbols'] as const)

@@ -10,7 +10,7 @@ import { SettingsError } from './settings-error.ts';
 
 export const sharedFileSchema = z.object({
   revision: z.number().int().nonnegative(),
-  /** Those of all scopes, so that the file stays valid if the gateway moves to another site. */
+  /** The values of all scopes, so that the file stays valid if the gateway moves to another site. */
   values: z.array(z.object({ scope: z.string(), name: z.string(), value: z.string() })),
   /** Newer settings with which this gateway did not start. */
   failed: z.object({ version: z.string(), problem: z.string() }).optional(),

@@ -11,14 +11,14 @@ type Path = readonly (string | number)[];
 type ListenError = NodeJS.ErrnoException & { address?: string; port?: number };
 
 /** Returns `sealgate.yaml:12: web.port`, or only the name if the line is unknown. */
-export function settingLocation({ file, shared = [] }: Settings, path: Path): string {
+export function formatSettingLocation({ file, shared = [] }: Settings, path: Path): string {
   const name = path.join('.');
   try {
     const yaml = file === undefined ? null : readYaml(readConfigText(file).text, { isLenient: true });
-    const isWritten = yaml !== null && 'value' in yaml && valueAt(yaml.value, path) !== undefined;
-    if (!isWritten && shared.some((entry) => `${name}.`.startsWith(`${entry}.`)))
+    const isInFile = yaml !== null && 'value' in yaml && valueAt(yaml.value, path) !== undefined;
+    if (!isInFile && shared.some((entry) => `${name}.`.startsWith(`${entry}.`)))
       return `shared setting ${name}`;
-    return yaml && 'lineOf' in yaml ? `${file}:${yaml.lineOf(path)}: ${name}` : name;
+    return yaml && 'value' in yaml ? `${file}:${yaml.getLine(path)}: ${name}` : name;
   } catch {
     return name; // The file has changed since start-up.
   }
@@ -31,12 +31,12 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Returns null unless the error is a failure to open a configured port. */
-export function portProblem(error: unknown, settings: Settings): string | null {
+export function describePortProblem(error: unknown, settings: Settings): string | null {
   const { syscall, code = '', address = '', port } = error as ListenError;
   const advice = ADVICE[code];
-  const isPort = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
-  if (!isPort || advice === undefined || port === undefined) return null;
+  const isListenError = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
+  if (!isListenError || advice === undefined || port === undefined) return null;
   const ports = listListeningPorts({ ...settings, health: resolveHealthEndpoint(settings) });
   const path = ports.find(([, candidate]) => candidate === port)?.[0];
-  return path ? `${settingLocation(settings, path)}: ${bracketHost(address)}:${port} ${advice}` : null;
+  return path ? `${formatSettingLocation(settings, path)}: ${bracketHost(address)}:${port} ${advice}` : null;
 }

@@ -10,7 +10,7 @@ import { lookup } from 'node:dns';
 import { type BlockList, isIP, type LookupFunction } from 'node:net';
 import { toBlockList } from '#node/platform/auth/peer-list.ts';
 
-const REFUSED_V4 = [
+const BLOCKED_V4 = [
   '0.0.0.0/8',
   '10.0.0.0/8',
   '100.64.0.0/10',
@@ -29,23 +29,23 @@ const REFUSED_V4 = [
 ];
 /** For IPv6, only global unicast is allowed, except for ranges that embed IPv4 or are reserved for documentation. */
 const GLOBAL_V6 = '2000::/3';
-const REFUSED_V6 = ['2001::/32', '2001:db8::/32', '2002::/16', '3fff::/20'];
+const BLOCKED_V6 = ['2001::/32', '2001:db8::/32', '2002::/16', '3fff::/20'];
 
-const refusedV4 = toBlockList(REFUSED_V4);
+const blockedV4 = toBlockList(BLOCKED_V4);
 const globalV6 = toBlockList([GLOBAL_V6]);
-const refusedV6 = toBlockList(REFUSED_V6);
+const blockedV6 = toBlockList(BLOCKED_V6);
 
 /** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
 export function mayConnect(address: string, allowed: BlockList | null): boolean {
   const family = isIP(address);
   if (family === 0) return false;
   if (allowed?.check(address, family === 4 ? 'ipv4' : 'ipv6')) return true;
-  if (family === 4) return !refusedV4.check(address, 'ipv4');
-  return globalV6.check(address, 'ipv6') && !refusedV6.check(address, 'ipv6');
+  if (family === 4) return !blockedV4.check(address, 'ipv4');
+  return globalV6.check(address, 'ipv6') && !blockedV6.check(address, 'ipv6');
 }
 
 /** Throws if one of the CIDR ranges is invalid. */
-export function allowedRanges(ranges: readonly string[]): BlockList | null {
+export function parseAllowedRanges(ranges: readonly string[]): BlockList | null {
   return ranges.length === 0 ? null : toBlockList(ranges);
 }
 

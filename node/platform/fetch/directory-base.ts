@@ -3,7 +3,7 @@ import type { DirectorySearch, FetchFailure, FetchPort } from './port.ts';
 
 type Server = Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'>;
 
-/** If `configured` is empty, the directory is asked. */
+/** If `configured` is empty, the base is read from the root DSE. */
 export async function resolveSearchBase(
   configured: string,
   server: Server,

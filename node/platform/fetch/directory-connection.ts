@@ -12,12 +12,12 @@ import { connectTls } from './connect-tls.ts';
 import { describeEarlyClose, describeLdapError } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
 import { IdleTimeoutError } from './run-with-timeout.ts';
-import { tlsOptions, withoutNodeAdvice } from './trust-options.ts';
+import { buildTlsOptions, withoutNodeAdvice } from './trust-options.ts';
 
 export class TooLargeError extends Error {}
 
 export async function withDirectory<T>(
-  { server, startTls, trust, user, bytesMax, silenceMs }: DirectoryServer,
+  { server, startTls, trust, user, bytesMax, idleTimeoutMs }: DirectoryServer,
   allowed: BlockList | null,
   signal: AbortSignal,
   use: (client: Client) => Promise<T>,
@@ -25,14 +25,14 @@ export async function withDirectory<T>(
   const name = new URL(server).hostname.replace(/^\[|\]$/g, '');
   assertPublicLiteral(name, allowed);
   const lookup = guardedLookup(allowed);
-  const getTlsOptions = () => tlsOptions(name, { exclusiveCas: trust, extraCas: [] });
+  const getTlsOptions = () => buildTlsOptions(name, { exclusiveCas: trust, extraCas: [] });
   let socket: Socket | undefined;
   let failure: Error | undefined;
   const watchSocket = <S extends Socket>(opened: S): S => {
     socket = opened;
-    if (silenceMs !== undefined) {
-      opened.setTimeout(silenceMs, () => {
-        failure = new IdleTimeoutError(silenceMs);
+    if (idleTimeoutMs !== undefined) {
+      opened.setTimeout(idleTimeoutMs, () => {
+        failure = new IdleTimeoutError(idleTimeoutMs);
         opened.destroy(failure);
       });
     }

@@ -59,9 +59,9 @@ async function searchAll(
   query: DirectorySearch,
   allowed: BlockList | null,
   signal: AbortSignal,
-): Promise<{ entries: DirectoryEntry[]; notAsked: string[] }> {
+): Promise<{ entries: DirectoryEntry[]; skippedReferrals: string[] }> {
   const entries = new Map<string, DirectoryEntry>();
-  const notAsked = new Set<string>();
+  const skippedReferrals = new Set<string>();
   const visited = new Set<string>();
   const queue = [{ server: query.server, base: query.base }];
   for (let target = queue.shift(); target; target = queue.shift()) {
@@ -74,9 +74,9 @@ async function searchAll(
       throw error;
     });
     for (const entry of found.entries) entries.set(entry.dn, entry);
-    if (query.inPages && entries.size > query.entriesMax) throw new TooLargeError();
+    if (query.usePaging && entries.size > query.entriesMax) throw new TooLargeError();
     const { follow, skipped } = selectReferrals(query, found.references);
-    for (const host of skipped) notAsked.add(host);
+    for (const host of skipped) skippedReferrals.add(host);
     queue.push(...follow);
     if (follow.length > 0 && query.user && !query.startTls && query.server.startsWith('ldap:'))
       throw new Error(
@@ -84,7 +84,10 @@ async function searchAll(
       );
   }
   // Samba ignores the size limit, and it applies separately to each referral.
-  return { entries: [...entries.values()].slice(0, query.entriesMax), notAsked: [...notAsked] };
+  return {
+    entries: [...entries.values()].slice(0, query.entriesMax),
+    skippedReferrals: [...skippedReferrals],
+  };
 }
 
 async function search(
@@ -100,7 +103,7 @@ async function search(
     explicitBufferAttributes: new EveryAttribute(),
   };
   return withDirectory(query, allowed, signal, async (client) => {
-    const pages = query.inPages
+    const pages = query.usePaging
       ? client.searchPaginated(base, { ...options, paged: { pageSize: PAGE_ENTRIES } })
       : [await client.search(base, { ...options, sizeLimit: entriesMax })];
     const entries: PartialEntry[] = [];
@@ -110,13 +113,13 @@ async function search(
     for await (const { searchEntries, searchReferences } of pages) {
       for (const found of searchEntries) {
         const entry: PartialEntry = { dn: found.dn, attributes: {} };
-        for (const part of addValues(entry, found)) unfinished.push([entry, part]);
+        for (const range of addValues(entry, found)) unfinished.push([entry, range]);
         entries.push(entry);
       }
       references.push(...searchReferences);
-      if (query.inPages && entries.length > entriesMax) throw new TooLargeError();
+      if (query.usePaging && entries.length > entriesMax) throw new TooLargeError();
     }
-    for (const [entry, part] of unfinished) await readRemainingValues(client, entry, part);
+    for (const [entry, range] of unfinished) await readRemainingValues(client, entry, range);
     return { entries, references };
   });
 }
@@ -150,7 +153,7 @@ const isAbsent = (values: Entry[string] | undefined): boolean =>
 
 /** Adds the values of `found`, and returns the attributes that have more. */
 function addValues({ attributes }: PartialEntry, found: Entry): ValueRange[] {
-  const parts: ValueRange[] = [];
+  const ranges: ValueRange[] = [];
   for (const description in found) {
     const rawValues = found[description];
     if (description === 'dn' || isAbsent(rawValues)) continue;
@@ -160,26 +163,26 @@ function addValues({ attributes }: PartialEntry, found: Entry): ValueRange[] {
     );
     if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
     attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
-    const part = parseValueRange(description);
-    if (part) parts.push(part);
+    const range = parseValueRange(description);
+    if (range) ranges.push(range);
   }
-  return parts;
+  return ranges;
 }
 
 async function readRemainingValues(client: Client, entry: PartialEntry, first: ValueRange): Promise<void> {
   const { dn } = entry;
-  for (let part: ValueRange | undefined = first; part; ) {
+  for (let range: ValueRange | undefined = first; range; ) {
     const { searchEntries } = await client.search(dn, {
       scope: 'base',
-      attributes: [`${part.attribute};range=${part.to + 1}-${part.to + part.count}`],
+      attributes: [`${range.attribute};range=${range.to + 1}-${range.to + range.count}`],
       explicitBufferAttributes: new EveryAttribute(),
     });
-    const [description, more] =
+    const [description, moreValues] =
       Object.entries(searchEntries[0] ?? {}).find(([description]) => /;range=/i.test(description)) ?? [];
     // The server announced more values, so stopping here would truncate the list.
-    if (description === undefined || more === undefined || isAbsent(more))
-      throw new Error(`it gives only a part of ${part.attribute} of ${dn}`);
-    [part] = addValues(entry, { dn, [description]: more });
+    if (description === undefined || moreValues === undefined || isAbsent(moreValues))
+      throw new Error(`it gives only a part of ${range.attribute} of ${dn}`);
+    [range] = addValues(entry, { dn, [description]: moreValues });
   }
 }
 
@@ -190,12 +193,15 @@ function parseValueRange(description: string): ValueRange | null {
 }
 
 export async function getFromDirectory(
-  { url, timeoutMs, silenceMs, bytesMax }: GetRequest,
+  { url, timeoutMs, idleTimeoutMs, bytesMax }: GetRequest,
   allowed: BlockList | null,
 ): Promise<FetchResult> {
-  const query = readDirectoryUrl(url);
+  const query = parseLdapUrl(url);
   if (query === null) return { kind: 'refused', detail: 'the address names no server or no attribute' };
-  const result = await searchDirectory({ ...query, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, allowed);
+  const result = await searchDirectory(
+    { ...query, timeoutMs, idleTimeoutMs, bytesMax, entriesMax: 1 },
+    allowed,
+  );
   if (result.kind !== 'ok') return result;
   const name = query.attributes[0]?.replace(/;.*/, '').toLowerCase() ?? '';
   const bytes = result.entries[0]?.attributes[name]?.[0];
@@ -204,7 +210,7 @@ export async function getFromDirectory(
 }
 
 /** Parses `ldap://host:port/dn?attributes?scope?filter` (RFC 4516 §2). Returns null if it is invalid or names no attribute. */
-export function readDirectoryUrl(
+export function parseLdapUrl(
   text: string,
 ): Pick<DirectorySearch, 'server' | 'base' | 'scope' | 'filter' | 'attributes'> | null {
   const parts = /^(ldaps?:\/\/[^/?#]+)\/([^?]*)(?:\?([^?]*))?(?:\?([^?]*))?(?:\?([^?]*))?/i.exec(text);

@@ -18,7 +18,8 @@ export interface ResolverAddress {
   readonly port: number;
 }
 
-export const TXT = 16;
+export const TXT_RECORD_TYPE = 16;
+const QUERY_ID_MAX = 65_534;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
 /** Looks up TXT records through the system resolver, without DNSSEC validation. */
@@ -34,7 +35,7 @@ export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: n
 }
 
 /** The RCODE, except that a truncated response, or a referral from a server that does not recurse, is not a missing record (RFC 2308 §2.2). */
-export function responseCode(packet: Packet): string {
+export function readResponseCode(packet: Packet): string {
   const { rcode = 'NOERROR', flag_tc: isTruncated } = packet as { rcode?: string; flag_tc?: boolean };
   if (isTruncated) return 'TRUNCATED';
   const authorities = (packet.authorities ?? []).map(({ type }) => type);
@@ -48,13 +49,13 @@ export function queryDns(
 ): Promise<DnsResult> {
   return runWithTimeout(timeoutMs, async (signal) => {
     const response = await exchange(name, type, resolver, signal);
-    const rcode = responseCode(response);
+    const rcode = readResponseCode(response);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
       return { kind: 'failed', detail: `the resolver says ${rcode}`, code: `E${rcode}` }; // As in node:dns.
     const records = (response.answers ?? []).flatMap((answer) => {
-      const { type: found, data } = answer as { type: string; data: unknown };
-      if (type === TXT && found === 'TXT') return [Buffer.concat([data].flat() as Buffer[])];
-      return found === `UNKNOWN_${type}` && data instanceof Uint8Array ? [data] : [];
+      const { type: recordType, data } = answer as { type: string; data: unknown };
+      if (type === TXT_RECORD_TYPE && recordType === 'TXT') return [Buffer.concat([data].flat() as Buffer[])];
+      return recordType === `UNKNOWN_${type}` && data instanceof Uint8Array ? [data] : [];
     });
     return { kind: 'ok', validated: ((response.flags ?? 0) & AUTHENTIC_DATA) !== 0, records };
   });
@@ -66,7 +67,7 @@ async function exchange(
   resolver: ResolverAddress,
   signal: AbortSignal,
 ): Promise<Packet> {
-  const id = 1 + Math.floor(Math.random() * 65_534);
+  const id = 1 + Math.floor(Math.random() * QUERY_ID_MAX);
   const query = { name, type: `UNKNOWN_${type}` as 'TXT', class: 'IN' } as const;
   const socket = addAbortSignal(signal, connect({ ...resolver }));
   try {

@@ -14,7 +14,7 @@ export const OUTCOME_FIELD = /^(?:ok|success|status|result)$/i;
 export const bodyText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('utf8').trim();
 
 /** The names and values in a JSON text, down to `depth` levels. Empty for any other text. */
-export function jsonFields(text: string, depth: number): [string, unknown][] {
+export function listJsonFields(text: string, depth: number): [string, unknown][] {
   const collectFields = (value: unknown, levels: number): [string, unknown][] => {
     if (levels === 0 || typeof value !== 'object' || value === null) return [];
     return Object.entries(value).flatMap((field) => [field, ...collectFields(field[1], levels - 1)]);
@@ -38,6 +38,6 @@ function isErrorField([name, value]: [string, unknown]): boolean {
 export function findErrorInBody(bytes: Uint8Array, depth = 1): string | null {
   const text = bodyText(bytes);
   if (WEB_PAGE.test(text)) return 'the response is a web page';
-  const isError = ERROR_TEXT.test(text) || jsonFields(text, depth).some(isErrorField);
+  const isError = ERROR_TEXT.test(text) || listJsonFields(text, depth).some(isErrorField);
   return isError ? 'the response reports an error' : null;
 }

@@ -14,7 +14,7 @@ import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { connectTls } from './connect-tls.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
 import { IdleTimeoutError } from './run-with-timeout.ts';
-import { type TlsTrust, tlsOptions } from './trust-options.ts';
+import { buildTlsOptions, type TlsTrust } from './trust-options.ts';
 
 const AUTHENTICATION_REQUIRED = 407;
 
@@ -32,7 +32,7 @@ export interface ProxyOptions extends Pick<ProxyChoice, 'unresolved'> {
   /** For a proxy that is reached by HTTPS. */
   readonly trust: TlsTrust;
   readonly headers: Readonly<Record<string, string>>;
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   readonly signal: AbortSignal;
 }
 
@@ -48,14 +48,14 @@ export function proxyCredentials({ user, passwordFile }: ProxySettings): Record<
 }
 
 /** The proxy is the administrator's choice: the address guard does not apply to it. */
-export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyOptions): Promise<Socket> {
+export async function connectToProxy({ proxy, trust, idleTimeoutMs, signal }: ProxyOptions): Promise<Socket> {
   const url = new URL(proxy.url);
   const isSecure = url.protocol === 'https:';
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || (isSecure ? 443 : 80));
-  const socket = isSecure ? connectTls({ port, ...tlsOptions(host, trust) }) : connect({ host, port });
-  const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(silenceMs));
-  socket.setTimeout(silenceMs, onTimeout);
+  const socket = isSecure ? connectTls({ port, ...buildTlsOptions(host, trust) }) : connect({ host, port });
+  const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(idleTimeoutMs));
+  socket.setTimeout(idleTimeoutMs, onTimeout);
   try {
     await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
     return socket.off('timeout', onTimeout);
@@ -78,7 +78,7 @@ export async function openTunnel(url: URL, options: ProxyOptions): Promise<Duple
       createConnection: () => httpClientStream(socket),
       signal: options.signal,
     });
-    const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(options.silenceMs));
+    const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(options.idleTimeoutMs));
     socket.once('timeout', onTimeout);
     const [response, tunnel] = (await once(request.end(), 'connect')) as [IncomingMessage, Duplex];
     const status = response.statusCode ?? 0;

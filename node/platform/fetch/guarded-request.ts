@@ -76,9 +76,9 @@ function send<Result>(
   settings: HttpSettings,
   read: (response: IncomingMessage) => Promise<Result>,
 ): Promise<Result | FetchFailure> {
-  const { redirects = defaultRedirects, silenceMs = IDLE_TIMEOUT_MS } = options;
+  const { redirects = defaultRedirects, idleTimeoutMs = IDLE_TIMEOUT_MS } = options;
   return runWithTimeout(options.timeoutMs, async (signal) => {
-    const request = { ...options, url: new URL(options.url), redirects, silenceMs, signal };
+    const request = { ...options, url: new URL(options.url), redirects, idleTimeoutMs, signal };
     const response = await sendHttp(request, {
       ...settings,
       isAllowed: (address) => mayConnect(address, allowed),

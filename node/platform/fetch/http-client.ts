@@ -23,7 +23,7 @@ import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, toProxyError
 import type { ExchangeRequest, Redirects } from './port.ts';
 import { chooseProxy, type NameResolver, systemNameResolver } from './proxy-guard.ts';
 import { IdleTimeoutError } from './run-with-timeout.ts';
-import { tlsOptions } from './trust-options.ts';
+import { buildTlsOptions } from './trust-options.ts';
 
 const REDIRECTS_MAX = 10; // The same limit as Go's client.
 
@@ -48,7 +48,7 @@ export interface Hop {
  * Only 303 turns a POST into a GET. After 301 and 302 it stays a POST, as §15.4.2 allows, because an OCSP or timestamp
  * request is useless without its body.
  */
-export function nextHop(
+export function followRedirect(
   hop: Hop,
   status: number,
   location: string | undefined,
@@ -82,10 +82,10 @@ const isUpgrade = (from: URL, target: URL): boolean =>
 
 const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
 
-export interface HttpRequest extends Hop, Pick<ExchangeRequest, 'trust' | 'alsoTrust'> {
+export interface HttpRequest extends Hop, Pick<ExchangeRequest, 'trust' | 'extraTrust'> {
   readonly redirects: Redirects;
   /** The idle timeout, which also applies while the body is read. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   readonly signal: AbortSignal;
 }
 
@@ -112,7 +112,12 @@ export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<
       throw error;
     });
     try {
-      const next = nextHop(hop, response.statusCode ?? 0, response.headers.location, request.redirects);
+      const next = followRedirect(
+        hop,
+        response.statusCode ?? 0,
+        response.headers.location,
+        request.redirects,
+      );
       if (next === null) return response;
       hop = next;
     } catch (error) {
@@ -125,7 +130,7 @@ export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<
 }
 
 async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
-  const { url, identity, silenceMs, signal } = request;
+  const { url, identity, idleTimeoutMs, signal } = request;
   const { isAllowed, proxy, tlsCaFile } = route;
   const isSecure = url.protocol === 'https:';
   if (!isSecure && url.protocol !== 'http:') throw new BlockedAddressError(`scheme ${url.protocol}`);
@@ -135,7 +140,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   const extraCas = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
   const trust = {
     exclusiveCas: request.trust,
-    extraCas: request.alsoTrust ? [...extraCas, request.alsoTrust] : extraCas,
+    extraCas: request.extraTrust ? [...extraCas, request.extraTrust] : extraCas,
     identity,
   };
   const { isDirect = true, ...choice } = proxy
@@ -148,29 +153,29 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
       port: Number(url.port || (isSecure ? 443 : 80)),
       lookup: filteredLookup(isAllowed),
     };
-    return sendOn(
-      isSecure ? connectTls({ ...target, ...tlsOptions(host, trust) }) : connect(target),
+    return sendOverSocket(
+      isSecure ? connectTls({ ...target, ...buildTlsOptions(host, trust) }) : connect(target),
       request,
     );
   }
   const headers = { ...USER_AGENT, ...proxyCredentials(proxy) };
-  const proxyOptions = { ...choice, proxy, trust: { extraCas }, headers, silenceMs, signal };
+  const proxyOptions = { ...choice, proxy, trust: { extraCas }, headers, idleTimeoutMs, signal };
   if (isSecure) {
-    const tls = tlsOptions(host, trust);
+    const tls = buildTlsOptions(host, trust);
     const socket = connectTls({ ...tls, socket: await openTunnel(url, proxyOptions) });
-    return sendOn(socket, request).catch((error: Error) => {
+    return sendOverSocket(socket, request).catch((error: Error) => {
       throw Object.assign(error, { isProxied: true });
     });
   }
   // Make caches revalidate, because a stale CRL would hide a revocation.
   const proxied = { ...request, headers: { ...request.headers, ...headers, 'cache-control': 'max-age=0' } };
-  const response = await sendOn(await connectToProxy(proxyOptions), proxied, url.origin);
+  const response = await sendOverSocket(await connectToProxy(proxyOptions), proxied, url.origin);
   if (!isFromProxy(response)) return response;
   response.destroy();
   throw toProxyError(url, response.statusCode ?? 0, proxyOptions);
 }
 
-function selectResolver(route: HttpRoute, { silenceMs, signal }: HttpRequest): NameResolver {
+function selectResolver(route: HttpRoute, { idleTimeoutMs, signal }: HttpRequest): NameResolver {
   const { proxy, names = systemNameResolver } = route;
   if (proxy?.dnsOverHttps === undefined) return names;
   const headers = { 'content-type': DNS_MESSAGE, accept: DNS_MESSAGE };
@@ -179,7 +184,7 @@ function selectResolver(route: HttpRoute, { silenceMs, signal }: HttpRequest): N
     method: 'POST',
     headers,
     redirects: 'none',
-    silenceMs,
+    idleTimeoutMs,
     signal,
   } as const;
   // Like the proxy, the resolver is the administrator's choice.
@@ -189,8 +194,8 @@ function selectResolver(route: HttpRoute, { silenceMs, signal }: HttpRequest): N
 }
 
 /** `origin` is for a proxy, which needs the absolute URL. */
-function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<IncomingMessage> {
-  const { url, method, headers, body, silenceMs, signal } = options;
+function sendOverSocket(socket: Socket, options: HttpRequest, origin = ''): Promise<IncomingMessage> {
+  const { url, method, headers, body, idleTimeoutMs, signal } = options;
   socket.on('error', () => {}); // The request reports it, once it has the socket.
   return new Promise<IncomingMessage>((resolve, reject) => {
     let response: IncomingMessage | undefined;
@@ -206,7 +211,9 @@ function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<Inco
       incoming.once('close', () => socket.destroy()); // After an early response, the upload may never finish.
       resolve(incoming);
     });
-    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new IdleTimeoutError(silenceMs)));
+    socket.setTimeout(idleTimeoutMs, () =>
+      (response ?? request).destroy(new IdleTimeoutError(idleTimeoutMs)),
+    );
     request.on('error', (error) => {
       // Node.js would end a body of unknown length as if it were complete.
       if (response && !response.complete) response.destroy(error);

@@ -17,6 +17,8 @@ const EXPLANATIONS: Readonly<Record<number, string>> = {
   53: 'the server is unwilling to perform this operation',
 };
 
+const INVALID_CREDENTIALS = 49;
+
 /** Active Directory's reasons for a failed bind. `data 52e` in its message is a Windows error code (winerror.h) in hexadecimal. */
 const BIND_ERRORS: Readonly<Record<string, string>> = {
   '525': 'the directory does not know this user',
@@ -37,7 +39,9 @@ export function describeLdapError(error: Error & { readonly code?: unknown }): E
   const explanation = typeof code === 'number' ? EXPLANATIONS[code] : undefined;
   if (explanation === undefined) return error;
   const reason =
-    code === 49 ? BIND_ERRORS[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? ''] : null;
+    code === INVALID_CREDENTIALS
+      ? BIND_ERRORS[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? '']
+      : null;
   const serverMessage = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
   return Object.assign(
     new Error(reason || (serverMessage === '' ? explanation : `${explanation} (${serverMessage})`)),

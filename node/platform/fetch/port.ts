@@ -13,7 +13,7 @@ export interface FetchFailure {
   readonly kind: 'timeout' | 'failed' | 'refused' | 'too-large';
   readonly detail: string;
   /** The requested host does not exist. */
-  readonly isNoName?: true;
+  readonly isHostNotFound?: true;
   /**
    * The system or TLS error code (`ECONNREFUSED`), or an LDAP result code (RFC 4511, appendix A). Behind a proxy, also
    * `EPROXY`, or `EUNRESOLVED` for a host that is either unknown or down.
@@ -38,7 +38,7 @@ interface Validators {
  *
  * - `any`: also from HTTPS to HTTP, for content that is signed.
  * - `no-downgrade`, `same-origin`: any other redirect is `failed`.
- * - `moved`, `moved-same-origin`: the same two for a delivery, to which 302 and 303 are the final response.
+ * - `moved`, `moved-same-origin`: like the previous two, but 302 and 303 are final responses.
  * - `none`: every redirect is the final response.
  */
 export const REDIRECTS = [
@@ -79,7 +79,7 @@ interface Limits {
   /** At most an hour. */
   readonly timeoutMs: number;
   /** The idle timeout. Defaults to 30 seconds for HTTP and to none for LDAP. */
-  readonly silenceMs?: number | undefined;
+  readonly idleTimeoutMs?: number | undefined;
   readonly bytesMax: number;
 }
 
@@ -90,7 +90,7 @@ interface UrlRequest extends Limits {
   /** PEM: the only CAs to trust, instead of the built-in ones. */
   readonly trust?: string | undefined;
   /** PEM: CAs to trust in addition to the built-in ones. Ignored if `trust` is set. */
-  readonly alsoTrust?: string | undefined;
+  readonly extraTrust?: string | undefined;
 }
 
 export interface GetRequest extends UrlRequest {
@@ -110,7 +110,7 @@ export interface ExchangeRequest extends UrlRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | undefined;
   /** As for `post`: after 429 or 503, requests to this URL fail at once until `Retry-After`. */
-  readonly holdsOff?: boolean | undefined;
+  readonly honoursRetryAfter?: boolean | undefined;
   /** PEM: a client certificate and its key. */
   readonly identity?: { readonly certificate: string; readonly key: string } | undefined;
 }
@@ -134,7 +134,7 @@ export interface DirectorySearch extends DirectoryServer {
   /** Further entries are omitted. A paged search fails instead. */
   readonly entriesMax: number;
   /** Use paged results, since servers limit a single response to about a thousand entries. */
-  readonly inPages?: boolean;
+  readonly usePaging?: boolean;
   /** The `host` or `host:port` of servers whose referrals are followed, with the same credentials. */
   readonly follow?: readonly string[];
 }
@@ -150,7 +150,7 @@ export type DirectoryResult =
       readonly kind: 'ok';
       readonly entries: readonly DirectoryEntry[];
       /** Referrals that were not followed. */
-      readonly notAsked?: readonly string[];
+      readonly skippedReferrals?: readonly string[];
     }
   | FetchFailure;
 
@@ -200,7 +200,7 @@ export type RecordsResult =
   | { readonly kind: 'none'; readonly code: 'ENOTFOUND' | 'ENODATA' }
   | FetchFailure;
 
-export type SecureType = 'MX' | 'A' | 'AAAA' | 'TLSA' | 'CNAME' | 'TXT';
+export type SecureRecordType = 'MX' | 'A' | 'AAAA' | 'TLSA' | 'CNAME' | 'TXT';
 
 export interface SecureAnswer {
   /** In the format of `node:dns`, except that TLSA and CNAME are as decoded from the packet. */
@@ -227,11 +227,11 @@ export interface FetchPort {
    * `type` is the numeric record type (RFC 1035 §3.2.2). Uses the configured resolver; without one, only TXT works,
    * through the system resolver.
    */
-  askDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
+  lookUpDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
   /** Not validated, and cached for up to a minute unless `fresh` is set. */
   dnsRecords(request: RecordsQuery): Promise<RecordsResult>;
   /** Resolves as `send` does for delivery. Without a validating resolver, no answer is secure. */
-  secureRecords(request: { name: string; type: SecureType }): Promise<SecureResult>;
+  secureRecords(request: { name: string; type: SecureRecordType }): Promise<SecureResult>;
 }
 
 export const FETCH_METHODS: Methods<FetchPort> = {
@@ -240,7 +240,7 @@ export const FETCH_METHODS: Methods<FetchPort> = {
   exchange: true,
   searchDirectory: true,
   changeDirectory: true,
-  askDns: true,
+  lookUpDns: true,
   dnsRecords: true,
   secureRecords: true,
 };

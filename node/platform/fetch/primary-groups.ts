@@ -2,7 +2,7 @@
  * Resolves each account's primary group, which appears neither in `memberOf` nor in the group's member list. Active
  * Directory has its number in `primaryGroupID`, and Unix accounts in `gidNumber` (RFC 2307).
  */
-import { escapeFilterValue } from './filter-text.ts';
+import { escapeFilterValue } from './escape-filter-value.ts';
 import type { DirectoryEntry, DirectoryResult } from './port.ts';
 import { parseSid } from './security-id.ts';
 
@@ -28,23 +28,23 @@ async function withWindowsGroups(
   entries: readonly DirectoryEntry[],
   search: Search,
 ): Promise<DirectoryResult> {
-  const ids = [...new Set(entries.flatMap((entry) => primaryGroupSid(entry) ?? []))];
-  const names = new Map<string, Uint8Array>();
-  for (let offset = 0; offset < ids.length; offset += GROUPS_PER_SEARCH) {
-    const batch = ids.slice(offset, offset + GROUPS_PER_SEARCH);
+  const sids = [...new Set(entries.flatMap((entry) => primaryGroupSid(entry) ?? []))];
+  const groupDns = new Map<string, Uint8Array>();
+  for (let offset = 0; offset < sids.length; offset += GROUPS_PER_SEARCH) {
+    const batch = sids.slice(offset, offset + GROUPS_PER_SEARCH);
     const filters = batch.map((id) => `(objectSid=${escapeFilterValue(id)})`);
     const result = await search(`(|${filters.join('')})`, ['objectSid']);
     if (result.kind !== 'ok') return result;
     for (const { dn, attributes } of result.entries) {
       const id = parseSid(attributes.objectsid?.[0] ?? new Uint8Array());
-      if (id !== null) names.set(id, Buffer.from(dn));
+      if (id !== null) groupDns.set(id, Buffer.from(dn));
     }
   }
   return {
     kind: 'ok',
     entries: entries.map((entry) => {
-      const name = names.get(primaryGroupSid(entry) ?? '');
-      return name ? addGroups(entry, [name]) : entry;
+      const groupDn = groupDns.get(primaryGroupSid(entry) ?? '');
+      return groupDn ? addGroups(entry, [groupDn]) : entry;
     }),
   };
 }
@@ -54,10 +54,10 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
     entry.attributes.primarygroupid ? '' : firstValue(entry, 'gidnumber');
   const gids = [...new Set(entries.map(unixGroupId))].filter((gid) => /^\d+$/.test(gid));
   if (gids.length === 0) return { kind: 'ok', entries };
-  const batch = gids.length > GIDS_MAX ? ['*'] : gids;
+  const filterValues = gids.length > GIDS_MAX ? ['*'] : gids;
   let found: readonly DirectoryEntry[] = [];
-  for (let offset = 0; offset < batch.length; offset += GROUPS_PER_SEARCH) {
-    const filters = batch.slice(offset, offset + GROUPS_PER_SEARCH).map((gid) => `(gidNumber=${gid})`);
+  for (let offset = 0; offset < filterValues.length; offset += GROUPS_PER_SEARCH) {
+    const filters = filterValues.slice(offset, offset + GROUPS_PER_SEARCH).map((gid) => `(gidNumber=${gid})`);
     const result = await search(`(&(objectClass=posixGroup)(|${filters.join('')}))`, ['gidNumber']);
     if (result.kind === 'failed' && result.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
     if (result.kind !== 'ok') return result;
@@ -71,8 +71,8 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
       const primaryGroups = (groups.get(unixGroupId(entry)) ?? []).filter(
         ({ dn }) => !dn.startsWith(`cn=${firstValue(entry, 'uid')},`),
       );
-      const names = primaryGroups.map(({ dn }) => Buffer.from(dn));
-      return names.length === 0 ? entry : addGroups(entry, names);
+      const groupDns = primaryGroups.map(({ dn }) => Buffer.from(dn));
+      return groupDns.length === 0 ? entry : addGroups(entry, groupDns);
     }),
   };
 }
@@ -80,9 +80,9 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
 const firstValue = ({ attributes }: DirectoryEntry, name: string): string =>
   Buffer.from(attributes[name]?.[0] ?? []).toString('utf8');
 
-const addGroups = ({ dn, attributes }: DirectoryEntry, names: readonly Uint8Array[]): DirectoryEntry => ({
+const addGroups = ({ dn, attributes }: DirectoryEntry, groupDns: readonly Uint8Array[]): DirectoryEntry => ({
   dn,
-  attributes: { ...attributes, memberof: [...(attributes.memberof ?? []), ...names] },
+  attributes: { ...attributes, memberof: [...(attributes.memberof ?? []), ...groupDns] },
 });
 
 /** The group's SID is the account's with the last number replaced. */

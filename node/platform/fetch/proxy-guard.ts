@@ -9,7 +9,7 @@ import { isIP } from 'node:net';
 import { isRange } from '#node/platform/config/address-syntax.ts';
 import { parseExceptionDomain } from '#node/platform/config/proxy-settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { type AddressFilter, allowedRanges, BlockedAddressError } from './address-guard.ts';
+import { type AddressFilter, BlockedAddressError, parseAllowedRanges } from './address-guard.ts';
 
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
 const INTERNAL_NAME =
@@ -59,7 +59,7 @@ export async function chooseProxy(
       typeof (await recordsOrErrorCode(resolver.resolveNameServers(topLevelDomain))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
-  const ranges = allowedRanges(except.filter(isRange));
+  const ranges = parseAllowedRanges(except.filter(isRange));
   if (resolved.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
     return { isDirect: true };
   if (!resolved.every(isAllowed)) throw new BlockedAddressError(`${host} resolves to a private address`);

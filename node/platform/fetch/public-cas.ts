@@ -94,13 +94,13 @@ export function hasPublicRoot(chain: string): boolean {
 function checkRoot(
   peer: DetailedPeerCertificate,
   socket: TLSSocket | undefined,
-  trusted: () => X509Certificate[],
+  getTrustedCas: () => X509Certificate[],
 ): Error | undefined {
   if (!publishedTlsRoots()?.some((root) => root.isDistrusted || root.distrustAfter !== null))
     return undefined;
   try {
     const leaf = new X509Certificate(peer.raw);
-    if (findAnchors(peer, socket, trusted()).some((ca) => !isDistrustedFor(leaf, ca))) return undefined;
+    if (findAnchors(peer, socket, getTrustedCas()).some((ca) => !isDistrustedFor(leaf, ca))) return undefined;
   } catch (error) {
     return error as Error; // The server sent a certificate with an unreadable key.
   }
@@ -119,10 +119,10 @@ export function publicTlsOptions(
   context: SecureContextOptions = {},
 ): () => ConnectionOptions {
   let options: ConnectionOptions | undefined;
-  let builtFor: readonly TlsRoot[] | null = null;
+  let cachedRoots: readonly TlsRoot[] | null = null;
   return () => {
     const roots = publishedTlsRoots();
-    if (options && roots === builtFor) return options;
+    if (options && roots === cachedRoots) return options;
     // OpenSSL keeps the first copy of a certificate, and prefers it to those that a server sends. A rejected root
     // therefore overrides both a CA file and a cross-certificate.
     const rejected = (roots ?? [])
@@ -132,23 +132,23 @@ export function publicTlsOptions(
       );
     const cas = [...publicCas(), ...extraCas];
     let parsed: X509Certificate[] | undefined;
-    const trusted = (): X509Certificate[] => (parsed ??= parseCas(cas));
+    const getTrustedCas = (): X509Certificate[] => (parsed ??= parseCas(cas));
     options = {
       secureContext: createSecureContext({ ...context, ca: [...rejected, ...cas] }),
       checkServerIdentity: (host, peer, socket?: TLSSocket) =>
-        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, socket, trusted),
+        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, socket, getTrustedCas),
     };
-    builtFor = roots;
+    cachedRoots = roots;
     return options;
   };
 }
 
-interface Link {
+interface ChainLink {
   readonly raw: Buffer;
-  readonly issuerCertificate?: Link | undefined;
+  readonly issuerCertificate?: ChainLink | undefined;
 }
 
-function listCertificates(first: Link): X509Certificate[] {
+function listCertificates(first: ChainLink): X509Certificate[] {
   const links = new Set([first]);
   for (const { issuerCertificate } of links) if (issuerCertificate) links.add(issuerCertificate);
   return [...links].slice(0, CERTIFICATES_MAX).map(({ raw }) => new X509Certificate(raw));

@@ -40,7 +40,7 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
   function open(): Connection {
     const socket = connect({ ...resolver, noDelay: true });
     const connection: Connection = { socket, waiting: new Map() };
-    let pending = Buffer.alloc(0);
+    let buffered = Buffer.alloc(0);
     const end = (error: Error): void => {
       connections.delete(connection);
       socket.destroy();
@@ -48,12 +48,12 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
       connection.waiting.clear();
     };
     socket.on('data', (chunk) => {
-      pending = Buffer.concat([pending, chunk]);
-      while (pending.length >= LENGTH_BYTES) {
-        const size = LENGTH_BYTES + pending.readUInt16BE(0);
-        if (pending.length < size) return;
-        const packet = tryDecode(pending.subarray(0, size));
-        pending = pending.subarray(size);
+      buffered = Buffer.concat([buffered, chunk]);
+      while (buffered.length >= LENGTH_BYTES) {
+        const size = LENGTH_BYTES + buffered.readUInt16BE(0);
+        if (buffered.length < size) return;
+        const packet = tryDecode(buffered.subarray(0, size));
+        buffered = buffered.subarray(size);
         if (packet === null) return end(new Error('its answer cannot be read'));
         const id = packet.id ?? 0;
         connection.waiting.get(id)?.resolve(packet);
@@ -84,7 +84,7 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
       while (waiting.has(id)) id = (id + 1) % ID_COUNT;
       const timer = setTimeout(() => {
         waiting.delete(id);
-        reject(new QueryTimeout(`no answer within ${timeoutMs} ms`));
+        reject(new QueryTimeoutError(`no answer within ${timeoutMs} ms`));
       }, timeoutMs);
       waiting.set(id, {
         resolve(packet) {
@@ -105,12 +105,12 @@ export function createResolverPool(resolver: ResolverAddress): QueryResolver {
 
   return (query, timeoutMs) =>
     send(query, timeoutMs).catch((error: Error) => {
-      if (error instanceof QueryTimeout) throw error;
+      if (error instanceof QueryTimeoutError) throw error;
       return send(query, timeoutMs);
     });
 }
 
-class QueryTimeout extends Error {}
+class QueryTimeoutError extends Error {}
 
 function tryDecode(bytes: Buffer): Packet | null {
   try {

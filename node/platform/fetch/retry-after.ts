@@ -29,7 +29,7 @@ export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
     const { status = 0, retryAtMs } = result;
     if (retryAtMs !== undefined && BUSY_STATUSES.includes(status)) {
       if (backoffs.size >= BACKOFFS_MAX) backoffs.clear();
-      backoffs.set(url, { status, retryAtMs: retryTime(nowMs(), retryAtMs) });
+      backoffs.set(url, { status, retryAtMs: computeRetryTime(nowMs(), retryAtMs) });
     }
     return result;
   };
@@ -41,7 +41,7 @@ const DELAY_MS_MIN = 1000;
 const DELAY_MS_MAX = HOUR_MS; // A wrong header must not switch a server off for days.
 
 /** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
-export function retryTime(nowMs: number, retryAtMs?: number): number {
+export function computeRetryTime(nowMs: number, retryAtMs?: number): number {
   if (retryAtMs === undefined) return nowMs + DEFAULT_DELAY_MS;
   return Math.min(Math.max(retryAtMs, nowMs + DELAY_MS_MIN), nowMs + DELAY_MS_MAX);
 }

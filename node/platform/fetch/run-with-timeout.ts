@@ -6,8 +6,8 @@ import { withoutNodeAdvice } from './trust-options.ts';
 /** The server sent nothing for too long. */
 export class IdleTimeoutError extends Error {
   readonly code = 'ETIMEDOUT';
-  constructor(silenceMs: number) {
-    super(`no data for ${silenceMs} ms`);
+  constructor(idleTimeoutMs: number) {
+    super(`no data for ${idleTimeoutMs} ms`);
   }
 }
 
@@ -27,7 +27,7 @@ export async function runWithTimeout<Result>(
       kind: 'failed',
       detail: withoutNodeAdvice(message) || String(code), // The message is empty when each of several addresses failed.
       ...(typeof code === 'string' && { code }),
-      ...(code === 'ENOTFOUND' && { isNoName: true }),
+      ...(code === 'ENOTFOUND' && { isHostNotFound: true }),
       ...(isProxied && { isProxied }),
     };
   }

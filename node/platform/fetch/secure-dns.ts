@@ -9,14 +9,14 @@ import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
 import { parseHost } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type ResolverAddress, responseCode } from './dns-query.ts';
-import type { SecureAnswer, SecureType } from './port.ts';
+import { type ResolverAddress, readResponseCode } from './dns-query.ts';
+import type { SecureAnswer, SecureRecordType } from './port.ts';
 import { createResolverPool } from './resolver-pool.ts';
 
 const TIMEOUT_MS = 20_000; // A resolver with a cold cache queries a dozen servers.
 const ALIASES_MAX = 10;
 
-export type SecureDns = (name: string, type: SecureType) => Promise<SecureAnswer>;
+export type SecureDns = (name: string, type: SecureRecordType) => Promise<SecureAnswer>;
 
 export class DnsError extends Error {
   readonly code = 'EDNSSEC';
@@ -54,18 +54,18 @@ export const insecureDns: SecureDns = async (name, type) => {
 
 export function createSecureDns(resolver: ResolverAddress): SecureDns {
   const pool = createResolverPool(resolver);
-  const query = (name: string, type: SecureType, flags: number): Promise<Packet> =>
+  const query = (name: string, type: SecureRecordType, flags: number): Promise<Packet> =>
     pool({ name, type, flags }, TIMEOUT_MS);
 
   return async (name, type) => {
     const packet = await query(name, type, AUTHENTIC_DATA).catch((error: Error) => {
       throw new DnsError(`the resolver does not answer about ${name}: ${error.message}`);
     });
-    const rcode = responseCode(packet);
+    const rcode = readResponseCode(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
       // If the query succeeds with checking disabled, the records exist but their signatures are bogus.
       const unchecked = await query(name, type, CHECKING_DISABLED).catch(() => null);
-      const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(responseCode(unchecked));
+      const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(readResponseCode(unchecked));
       throw new DnsError(
         isBogus ? `the DNSSEC signatures of ${name} are not valid` : `DNS fails for ${name}: ${rcode}`,
       );
@@ -76,7 +76,7 @@ export function createSecureDns(resolver: ResolverAddress): SecureDns {
 
 const normaliseName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 
-function extractAnswer(packet: Packet, name: string, type: SecureType): SecureAnswer {
+function extractAnswer(packet: Packet, name: string, type: SecureRecordType): SecureAnswer {
   const answers = (packet.answers ?? []) as { name: string; type: string; data: unknown }[];
   let owner = normaliseName(name);
   for (let n = 0; type !== 'CNAME' && n < ALIASES_MAX; n++) {

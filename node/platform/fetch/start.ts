@@ -9,17 +9,17 @@ import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import { allowedRanges } from './address-guard.ts';
+import { parseAllowedRanges } from './address-guard.ts';
 import { connectTls } from './connect-tls.ts';
 import { changeDirectory, getFromDirectory, searchDirectory } from './directory.ts';
-import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
+import { queryDns, querySystemTxt, TXT_RECORD_TYPE } from './dns-query.ts';
 import { createDnsRecordLookup } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsResult, type ExchangeResult, type FetchPort, REDIRECTS, type SecureResult } from './port.ts';
 import { createRetryAfterGate } from './retry-after.ts';
 import type { ScanCalls } from './scanners/port.ts';
 import { insecureDns, parseResolver, secureDnsFromSettings } from './secure-dns.ts';
-import { tlsOptions } from './trust-options.ts';
+import { buildTlsOptions } from './trust-options.ts';
 
 const TRANSFER_MS_MAX = HOUR_MS; // A 50 MB CRL at 14 kB/s.
 const BODY_BYTES_MAX = 65_536; // Enough for ACME orders and certificate requests.
@@ -30,10 +30,10 @@ const SCANNER_CHECK_MS = 3000;
 
 const limits = z.strictObject({
   timeoutMs: positive.max(TRANSFER_MS_MAX),
-  silenceMs: positive.max(TRANSFER_MS_MAX).optional(),
+  idleTimeoutMs: positive.max(TRANSFER_MS_MAX).optional(),
   bytesMax: positive.max(64 * 1024 * 1024), // The largest public CRLs are below 50 MB.
 });
-const url = z.string().max(2048); // Real certificates contain no longer URLs.
+const url = z.string().max(2048); // URLs in real certificates are shorter than this.
 const pem = z
   .string()
   .max(1024 * 1024)
@@ -43,7 +43,7 @@ const urlRequest = limits.extend({
   url,
   redirects: z.enum(REDIRECTS).optional(),
   trust: pem,
-  alsoTrust: pem,
+  extraTrust: pem,
 });
 
 const validator = z.string().max(1000).optional();
@@ -67,7 +67,7 @@ const exchangeRequest = urlRequest.extend({
   method: z.enum(['GET', 'HEAD', 'POST', 'PUT']),
   headers,
   body: body.optional(),
-  holdsOff: z.boolean().optional(),
+  honoursRetryAfter: z.boolean().optional(),
   identity: z.strictObject({ certificate: pem.unwrap(), key: pem.unwrap() }).optional(),
 });
 
@@ -84,18 +84,20 @@ const directoryRequest = directoryServer.extend({
   filter: z.string().max(4000),
   attributes: z.array(z.string().max(100)).max(200),
   entriesMax: positive.max(ENTRIES_MAX),
-  inPages: z.boolean().optional(),
+  usePaging: z.boolean().optional(),
   follow: z.array(z.string().max(300)).max(100).optional(),
 });
 
-const bytes = z.array(z.instanceof(Uint8Array)).max(100);
+const attributeValues = z.array(z.instanceof(Uint8Array)).max(100);
 const changesRequest = directoryServer.extend({
   changes: z
     .array(
       z.strictObject({
         dn: z.string().max(2000),
         values: z
-          .array(z.strictObject({ attribute: z.string().max(100), add: bytes, remove: bytes }))
+          .array(
+            z.strictObject({ attribute: z.string().max(100), add: attributeValues, remove: attributeValues }),
+          )
           .max(10),
       }),
     )
@@ -119,9 +121,9 @@ const secureRequest = z.strictObject({
 });
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const allowed = allowedRanges(settings.fetch.allowPrivate);
+  const allowed = parseAllowedRanges(settings.fetch.allowPrivate);
   const resolver = parseResolver(settings.fetch.resolver ?? '');
-  const records = createDnsRecordLookup(resolver);
+  const lookUpRecords = createDnsRecordLookup(resolver);
   const dns = secureDnsFromSettings(settings) ?? insecureDns;
   const withRetryAfter = createRetryAfterGate(Date.now);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
@@ -144,11 +146,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       exchange: (params: unknown) => {
         const request = exchangeRequest.parse(params);
         const send = (): Promise<ExchangeResult> => guardedExchange(request, allowed, settings.fetch);
-        return request.holdsOff ? withRetryAfter(request.url, send) : send();
+        return request.honoursRetryAfter ? withRetryAfter(request.url, send) : send();
       },
       searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), allowed),
       changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), allowed),
-      dnsRecords: (params: unknown) => records(recordsRequest.parse(params)),
+      dnsRecords: (params: unknown) => lookUpRecords(recordsRequest.parse(params)),
       secureRecords: async (params: unknown): Promise<SecureResult> => {
         const { name, type } = secureRequest.parse(params);
         return dns(name, type).then(
@@ -156,10 +158,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
           (error: Error) => ({ kind: 'failed', detail: error.message }),
         );
       },
-      askDns: async (params: unknown): Promise<DnsResult> => {
+      lookUpDns: async (params: unknown): Promise<DnsResult> => {
         const request = dnsRequest.parse(params);
         if (resolver) return queryDns(request, resolver);
-        if (request.type === TXT) return querySystemTxt(request);
+        if (request.type === TXT_RECORD_TYPE) return querySystemTxt(request);
         return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
       },
     },
@@ -178,7 +180,7 @@ async function startScanners({ scan, fetch }: Settings, log: Log) {
   const { serveScanners } = await import('./scanners/scanners.ts');
   const extraCas = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
   const { calls, check } = serveScanners(scan.scanners, (host, port) =>
-    connectTls({ port, ...tlsOptions(host, { extraCas }) }),
+    connectTls({ port, ...buildTlsOptions(host, { extraCas }) }),
   );
   const jobs = startJobs(log, [
     { name: 'check scanners', intervalMs: SCANNER_CHECK_MS, run: check, runAtStart: true },

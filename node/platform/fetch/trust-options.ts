@@ -19,16 +19,19 @@ export interface TlsTrust {
 const contexts = new LRUCache<string, () => ConnectionOptions>({ max: CONTEXTS_MAX });
 
 /** A configured intermediate CA is accepted without its root, because companies often distribute only that. */
-export function tlsOptions(host: string, { exclusiveCas, extraCas, identity }: TlsTrust): ConnectionOptions {
+export function buildTlsOptions(
+  host: string,
+  { exclusiveCas, extraCas, identity }: TlsTrust,
+): ConnectionOptions {
   const server = { host, ...(!isIP(host) && { servername: host.replace(/\.$/, '') }) };
   const client = identity && { cert: identity.certificate, key: identity.key };
   if (exclusiveCas) return { ...server, ca: exclusiveCas, allowPartialTrustChain: true, ...client };
   const context = { allowPartialTrustChain: extraCas.length > 0, ...client };
   if (client) return { ...server, ...publicTlsOptions(extraCas, context)() };
   const key = extraCas.join('\n');
-  const options = contexts.get(key) ?? publicTlsOptions(extraCas, context);
-  contexts.set(key, options);
-  return { ...server, ...options() };
+  const getOptions = contexts.get(key) ?? publicTlsOptions(extraCas, context);
+  contexts.set(key, getOptions);
+  return { ...server, ...getOptions() };
 }
 
 /** Whether a TLS error code means that the issuer is not trusted. */

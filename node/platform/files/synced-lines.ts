@@ -14,10 +14,10 @@ import { readTextIfExists } from './read-if-exists.ts';
 export class SyncedLines {
   readonly #path: string;
   #file: FileHandle | null = null;
-  #waiting: string[] = [];
+  #pendingLines: string[] = [];
   #running: Promise<void> | null = null;
   #next: Promise<void> | null = null;
-  #failedSync: unknown = null;
+  #syncError: unknown = null;
 
   constructor(path: string) {
     this.#path = path;
@@ -33,7 +33,7 @@ export class SyncedLines {
   }
 
   append(...values: readonly unknown[]): Promise<void> {
-    for (const value of values) this.#waiting.push(JSON.stringify(value));
+    for (const value of values) this.#pendingLines.push(JSON.stringify(value));
     const previous = this.#running ?? Promise.resolve();
     this.#next ??= previous
       .catch(() => {})
@@ -46,10 +46,10 @@ export class SyncedLines {
   }
 
   async #write(): Promise<void> {
-    const lines = this.#waiting;
-    this.#waiting = [];
+    const lines = this.#pendingLines;
+    this.#pendingLines = [];
     if (lines.length === 0) return;
-    if (this.#failedSync !== null) throw this.#failedSync;
+    if (this.#syncError !== null) throw this.#syncError;
     this.#file ??= await this.#open();
     const file = this.#file;
     try {
@@ -62,7 +62,7 @@ export class SyncedLines {
     try {
       await file.datasync();
     } catch (error) {
-      this.#failedSync = error;
+      this.#syncError = error;
       throw error;
     }
   }

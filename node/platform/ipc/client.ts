@@ -40,7 +40,7 @@ export interface IpcStream {
   stop(): void;
 }
 
-interface Pending {
+interface PendingCall {
   resolve(value: unknown): void;
   reject(error: Error): void;
   item?(value: unknown): Promise<void> | void;
@@ -56,7 +56,7 @@ export function createIpcClient<Port, Streams = unknown>(
 ): IpcClient<Port, Streams> {
   let socket: Socket | null = null;
   let nextId = 1;
-  const pending = new Map<number, Pending>();
+  const pending = new Map<number, PendingCall>();
 
   function disconnect(error: Error): void {
     socket?.uncork();
@@ -118,7 +118,7 @@ export function createIpcClient<Port, Streams = unknown>(
     return connection;
   }
 
-  function send(method: string, params: unknown, entry: Pending): number {
+  function send(method: string, params: unknown, entry: PendingCall): number {
     const id = nextId++;
     try {
       const connection = open();

@@ -7,13 +7,16 @@
  */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // Fits an imported PKCS #12 file or a log segment.
 
+/** The size of each length field. */
+const LENGTH_BYTES = 4;
+
 export function encodeFrame(message: unknown): Buffer {
   const blobs: Uint8Array[] = [];
   const json = Buffer.from(JSON.stringify(extractBlobs(message, blobs, { offset: 0 })));
   const blobBytes = blobs.reduce((sum, blob) => sum + blob.length, 0);
-  const head = Buffer.allocUnsafe(8);
-  head.writeUInt32BE(4 + json.length + blobBytes, 0);
-  head.writeUInt32BE(json.length, 4);
+  const head = Buffer.allocUnsafe(2 * LENGTH_BYTES);
+  head.writeUInt32BE(LENGTH_BYTES + json.length + blobBytes, 0);
+  head.writeUInt32BE(json.length, LENGTH_BYTES);
   return Buffer.concat([head, json, ...blobs]);
 }
 
@@ -39,8 +42,8 @@ function extractBlobs(value: unknown, blobs: Uint8Array[], cursor: { offset: num
 /** Decodes a frame after its length field. Throws if it is malformed. */
 function decodeFrame(frame: Buffer): unknown {
   const jsonLength = frame.readUInt32BE(0);
-  const blobs = frame.subarray(4 + jsonLength);
-  return JSON.parse(frame.toString('utf8', 4, 4 + jsonLength), (_key, value) => {
+  const blobs = frame.subarray(LENGTH_BYTES + jsonLength);
+  return JSON.parse(frame.toString('utf8', LENGTH_BYTES, LENGTH_BYTES + jsonLength), (_key, value) => {
     if (value === null || typeof value !== 'object') return value;
     if (Array.isArray(value.$b)) {
       const [offset, length] = value.$b as [number, number];
@@ -59,24 +62,24 @@ export function createFrameReader(
 ): (chunk: Buffer) => void {
   let pending: Buffer[] = [];
   let bufferedBytes = 0;
-  let neededBytes = 4;
+  let neededBytes = LENGTH_BYTES;
   return (chunk) => {
     pending.push(chunk);
     bufferedBytes += chunk.length;
     while (bufferedBytes >= neededBytes) {
       const buffered = pending.length === 1 ? (pending[0] as Buffer) : Buffer.concat(pending);
       const length = buffered.readUInt32BE(0);
-      if (length > bytesMax() || length < 4) throw new Error(`frame: ${length} bytes`);
-      if (buffered.length < 4 + length) {
+      if (length > bytesMax() || length < LENGTH_BYTES) throw new Error(`frame: ${length} bytes`);
+      if (buffered.length < LENGTH_BYTES + length) {
         pending = [buffered];
-        neededBytes = 4 + length;
+        neededBytes = LENGTH_BYTES + length;
         return;
       }
-      const rest = buffered.subarray(4 + length);
+      const rest = buffered.subarray(LENGTH_BYTES + length);
       pending = rest.length > 0 ? [rest] : [];
       bufferedBytes = rest.length;
-      neededBytes = 4;
-      onMessage(decodeFrame(buffered.subarray(4, 4 + length)));
+      neededBytes = LENGTH_BYTES;
+      onMessage(decodeFrame(buffered.subarray(LENGTH_BYTES, LENGTH_BYTES + length)));
     }
   };
 }

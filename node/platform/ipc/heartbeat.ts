@@ -17,7 +17,9 @@ export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Pr
 }
 
 function sendBeats(socket: Socket): void {
-  const timer = setInterval(() => socket.writableLength === 0 && socket.write('.'), BEAT_MS);
+  const timer = setInterval(() => {
+    if (socket.writableLength === 0) socket.write('.');
+  }, BEAT_MS);
   socket.on('error', () => {}); // `close` follows.
   socket.on('close', () => clearInterval(timer));
   socket.resume();

@@ -9,12 +9,12 @@ export async function retryFor<T>(
   timeoutMs: number,
   isTransient: (error: Error & { code?: unknown }) => boolean,
 ): Promise<T> {
-  const endMs = performance.now() + timeoutMs;
+  const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
-      if (!(error instanceof Error) || !isTransient(error) || performance.now() > endMs) throw error;
+      if (!(error instanceof Error) || !isTransient(error) || performance.now() > deadlineMs) throw error;
       await sleep(RETRY_MS);
     }
   }

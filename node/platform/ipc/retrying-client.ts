@@ -4,24 +4,24 @@ import { createIpcClient, type IpcClient, IpcError } from './client.ts';
 
 const RETRY_MS = 50;
 
-/** After the time limit or `close`, calls reject with the error that `unavailable` creates. */
+/** After the time limit or `close`, calls reject with the error from `createUnavailableError`. */
 export function createRetryingClient<Port>(
   socketPath: string,
   waitMs: number,
-  unavailable: (problem: string) => Error,
+  createUnavailableError: (problem: string) => Error,
 ): Pick<IpcClient<Port>, 'call' | 'close'> {
   const ipc = createIpcClient<Port>(socketPath);
   let closed = false;
   return {
     async call(method, request) {
-      const untilMs = performance.now() + waitMs;
+      const deadlineMs = performance.now() + waitMs;
       for (;;) {
-        if (closed) throw unavailable('the client is closed');
+        if (closed) throw createUnavailableError('the client is closed');
         try {
           return await ipc.call(method, request);
         } catch (error) {
           if (!(error instanceof IpcError) || error.code !== 'disconnected') throw error;
-          if (closed || performance.now() >= untilMs) throw unavailable(error.message);
+          if (closed || performance.now() >= deadlineMs) throw createUnavailableError(error.message);
           await sleep(RETRY_MS);
         }
       }

@@ -24,7 +24,7 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const POLL_MS = 1000;
-const OPEN_MODE = 0o666;
+const WORLD_ACCESS_MODE = 0o666;
 const PATH_BYTES_MAX = 108; // sun_path, unix(7).
 
 export class SocketInUseError extends Error {}
@@ -59,30 +59,30 @@ export async function listenOnUnixSocket(
 
   async function open(): Promise<void> {
     if (await isLive(path)) throw new SocketInUseError(`${path} is served by another process`);
-    const next = createServer((socket) => {
+    const newServer = createServer((socket) => {
       sockets.add(socket);
       socket.on('close', () => sockets.delete(socket));
       options.onConnection(socket);
     });
     // Shorter than any socket name, so it is within the limit, too.
-    const temporary = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
+    const temporaryPath = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
     await new Promise<void>((resolve, reject) => {
-      next.once('error', reject);
-      next.listen(temporary, resolve);
+      newServer.once('error', reject);
+      newServer.listen(temporaryPath, resolve);
     });
     const { mode = FILE_MODE } = options;
     // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
-    chmodSync(temporary, path !== requestedPath && options.companionFile ? OPEN_MODE : mode);
+    chmodSync(temporaryPath, path !== requestedPath && options.companionFile ? WORLD_ACCESS_MODE : mode);
     if (options.companionFile) {
       writeFileSync(options.companionFile.path, options.companionFile.text, { mode });
       chmodSync(options.companionFile.path, mode); // Overrides the service's umask.
     }
-    inode = statSync(temporary, { bigint: true }).ino;
-    renameSync(temporary, path);
-    server = next;
+    inode = statSync(temporaryPath, { bigint: true }).ino;
+    renameSync(temporaryPath, path);
+    server = newServer;
   }
 
-  function isOurs(): boolean {
+  function ownsSocketFile(): boolean {
     try {
       const { companionFile } = options;
       return (
@@ -99,7 +99,7 @@ export async function listenOnUnixSocket(
   let lastError = '';
   let reopening: Promise<void> | null = null;
   const timer = setInterval(() => {
-    if (reopening !== null || isOurs()) return;
+    if (reopening !== null || ownsSocketFile()) return;
     const oldServer = server;
     reopening = open()
       .then(
@@ -124,7 +124,7 @@ export async function listenOnUnixSocket(
       await reopening;
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       for (const socket of sockets) socket.destroy();
-      if (isOurs()) rmSync(path, { force: true });
+      if (ownsSocketFile()) rmSync(path, { force: true });
       await closed;
     },
   };

@@ -34,9 +34,9 @@ export function readLogLevel(layout: Layout, nowMs: number): LogLevelOverride | 
 export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
   if (process.permission?.has('fs.read', logLevelPath(layout)) === false) return;
   const defaultLevel = log.level;
-  const published = watchPublishedFile(logLevelPath(layout), parse, log);
+  const readPublished = watchPublishedFile(logLevelPath(layout), parse, log);
   const check = (): void => {
-    const level = unlessExpired(published(), Date.now())?.level ?? defaultLevel;
+    const level = unlessExpired(readPublished(), Date.now())?.level ?? defaultLevel;
     if (level === log.level) return;
     log.level = level;
     log.info({ to: level }, 'log level changed');

@@ -15,7 +15,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const schema = z.object({
   level: z.enum(RUN_LEVELS),
   sinceMs: z.number(),
-  /** A failover drill sets this, after which the level no longer applies. */
+  /** When the level expires. Only a failover drill sets this. */
   untilMs: z.number().optional(),
   /** The gateway drains before this action. The level ends when the gateway next starts. */
   power: z.enum(POWER_ACTIONS).optional(),
@@ -27,12 +27,12 @@ export type RunLevelState = z.infer<typeof schema>;
 const runLevelPath = ({ levels }: Layout): string => join(levels, 'run.json');
 const parse = (text: string): RunLevelState => schema.parse(JSON.parse(text));
 
-const POWER_MS_MAX = 600_000; // If the host is still up by then, the request was lost.
+const POWER_ACTION_TIMEOUT_MS = 600_000; // If the host is still up by then, the request was lost.
 
 /** A clock that is set back also ends a temporary level, rather than extending it. */
 function unlessExpired(state: RunLevelState | null | undefined): RunLevelState | null {
   if (!state) return null;
-  const untilMs = state.power ? state.sinceMs + POWER_MS_MAX : state.untilMs;
+  const untilMs = state.power ? state.sinceMs + POWER_ACTION_TIMEOUT_MS : state.untilMs;
   return untilMs !== undefined && (Date.now() >= untilMs || Date.now() < state.sinceMs) ? null : state;
 }
 
@@ -54,22 +54,22 @@ export function endPowerDrain(layout: Layout): void {
 
 /** The result is cheap enough to call for each message. A change takes effect within a second. */
 export function followRunLevel(layout: Layout, log: Log): () => RunLevel {
-  const current = follow(layout, log);
+  const current = watchRunLevelFile(layout, log);
   return () => current()?.level ?? 'running';
 }
 
-/** Likewise, whether a failover drill has this gateway out of service. */
+/** Returns a function that reports whether a failover drill has this gateway out of service. */
 export function followDrill(layout: Layout, log: Log): () => boolean {
-  const current = follow(layout, log);
+  const current = watchRunLevelFile(layout, log);
   return () => current()?.untilMs !== undefined;
 }
 
-function follow(layout: Layout, log: Log): () => RunLevelState | null {
+function watchRunLevelFile(layout: Layout, log: Log): () => RunLevelState | null {
   const path = runLevelPath(layout);
   if (process.permission?.has('fs.read', path) === false) {
     log.warn({ path }, 'this unit cannot read the run level and will ignore it: add --allow-fs-read');
     return () => null;
   }
-  const published = watchPublishedFile(path, parse, log);
-  return () => unlessExpired(published());
+  const readPublished = watchPublishedFile(path, parse, log);
+  return () => unlessExpired(readPublished());
 }

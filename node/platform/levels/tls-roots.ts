@@ -26,8 +26,14 @@ export const publishedTlsRoots = (): readonly TlsRoot[] | null => read();
 
 /** If the file is unreadable, the last list stays in use. Without one, no public root is trusted. */
 export function followTlsRoots({ tlsRoots: path }: Layout, log: Pick<Log, 'error'>): void {
-  const published = watchPublishedFile(path, (text) => rootSchema.array().parse(JSON.parse(text)), log);
-  read = () => published() ?? (isAbsent(path) ? null : (published(0) ?? NO_ROOTS));
+  const readPublished = watchPublishedFile(path, (text) => rootSchema.array().parse(JSON.parse(text)), log);
+  read = () => {
+    const roots = readPublished();
+    if (roots !== null) return roots;
+    if (isAbsent(path)) return null;
+    // The file may have just been created, so bypass the cache.
+    return readPublished(0) ?? NO_ROOTS;
+  };
 }
 
 function isAbsent(path: string): boolean {

@@ -12,8 +12,8 @@ export interface ProxiedAddresses {
 export type ParsedHeader =
   | { readonly kind: 'incomplete' }
   | { readonly kind: 'invalid'; readonly problem: string }
-  /** `conveyed` is null for LOCAL, UNKNOWN and anything but TCP over IP. */
-  | { readonly kind: 'header'; readonly length: number; readonly conveyed: ProxiedAddresses | null };
+  /** `clientAddresses` is null for LOCAL, UNKNOWN and anything but TCP over IP. */
+  | { readonly kind: 'header'; readonly length: number; readonly clientAddresses: ProxiedAddresses | null };
 
 const V1_SIGNATURE = Buffer.from('PROXY ');
 const V1_BYTES_MAX = 107;
@@ -43,7 +43,7 @@ function parseVersion1(bytes: Buffer): ParsedHeader {
   if (end < 0) return bytes.length < V1_BYTES_MAX ? INCOMPLETE : invalid('header too long');
   const line = bytes.toString('latin1', 0, end);
   const length = end + 2;
-  if (/^PROXY UNKNOWN( |$)/.test(line)) return { kind: 'header', length, conveyed: null };
+  if (/^PROXY UNKNOWN( |$)/.test(line)) return { kind: 'header', length, clientAddresses: null };
   const [, version, source = '', destination = '', sourcePort, destinationPort] = V1_TCP.exec(line) ?? [];
   const remotePort = Number(sourcePort);
   const localPort = Number(destinationPort);
@@ -52,7 +52,7 @@ function parseVersion1(bytes: Buffer): ParsedHeader {
     Math.max(remotePort, localPort) <= 0xffff;
   if (!isValid) return invalid('malformed version 1 header');
   const addresses = { remoteAddress: canonicalAddress(source), localAddress: canonicalAddress(destination) };
-  return { kind: 'header', length, conveyed: { ...addresses, remotePort, localPort } };
+  return { kind: 'header', length, clientAddresses: { ...addresses, remotePort, localPort } };
 }
 
 function parseVersion2(bytes: Buffer): ParsedHeader {
@@ -65,19 +65,19 @@ function parseVersion2(bytes: Buffer): ParsedHeader {
   if (length > V2_BYTES_MAX) return invalid('header too long');
   if (bytes.length < length) return INCOMPLETE;
   const size = command === V2_PROXY ? V2_ADDRESS_BYTES[protocol] : undefined;
-  if (size === undefined) return { kind: 'header', length, conveyed: null };
+  if (size === undefined) return { kind: 'header', length, clientAddresses: null };
 
   const portsOffset = V2_FIXED_BYTES + 2 * size;
   const problem =
     portsOffset + 4 > length ? 'addresses cut short' : checkTlvs(bytes.subarray(0, length), portsOffset + 4);
   if (problem !== null) return invalid(problem);
-  const conveyed = {
+  const clientAddresses = {
     remoteAddress: decodeAddress(bytes.subarray(V2_FIXED_BYTES, V2_FIXED_BYTES + size)),
     localAddress: decodeAddress(bytes.subarray(V2_FIXED_BYTES + size, portsOffset)),
     remotePort: bytes.readUInt16BE(portsOffset),
     localPort: bytes.readUInt16BE(portsOffset + 2),
   };
-  return { kind: 'header', length, conveyed };
+  return { kind: 'header', length, clientAddresses };
 }
 
 /** Only the checksum is used. What a balancer says about its own TLS connection proves nothing here. */

@@ -29,11 +29,11 @@ export function requireProxyProtocol(
   const isBalancer = createPeerMatcher(balancers);
   const emit = server.emit.bind(server) as (event: string, ...values: unknown[]) => boolean;
   const pending = new Set<Socket>();
-  let warnedMs = Number.NEGATIVE_INFINITY;
+  let lastWarningMs = Number.NEGATIVE_INFINITY;
 
   function reject(socket: Socket, problem: string): void {
-    if (performance.now() - warnedMs >= WARN_INTERVAL_MS) {
-      warnedMs = performance.now();
+    if (performance.now() - lastWarningMs >= WARN_INTERVAL_MS) {
+      lastWarningMs = performance.now();
       const { remoteAddress: balancer, localPort: port } = socket;
       log.warn(
         { balancer, port, problem },
@@ -52,9 +52,12 @@ export function requireProxyProtocol(
     pending.delete(socket);
     if (outcome !== 'closed' && 'problem' in outcome) return reject(socket, outcome.problem);
     if (outcome === 'closed' || socket.destroyed || !server.listening) return void socket.destroy();
-    // A loopback client of another machine is the balancer itself, and must not pass for this machine.
-    const { conveyed } = outcome;
-    applyAddresses(socket, conveyed && isRemote && isLoopbackPeer(conveyed.remoteAddress) ? null : conveyed);
+    // A loopback address from a remote balancer is the balancer itself, and must not count as local.
+    const { clientAddresses } = outcome;
+    applyAddresses(
+      socket,
+      clientAddresses && isRemote && isLoopbackPeer(clientAddresses.remoteAddress) ? null : clientAddresses,
+    );
     emit('connection', socket);
   }
 
@@ -74,17 +77,19 @@ export function requireProxyProtocol(
 
 /** Gives a TLS socket the addresses that were conveyed for the connection below it. */
 export function inheritAddresses(socket: Socket): void {
-  const { _parent: plain } = socket as Socket & { _parent?: Socket | null };
-  const conveyed = plain ? proxied.get(plain) : undefined;
-  if (conveyed !== undefined) applyAddresses(socket, conveyed);
+  const { _parent: rawSocket } = socket as Socket & { _parent?: Socket | null };
+  const clientAddresses = rawSocket ? proxied.get(rawSocket) : undefined;
+  if (clientAddresses !== undefined) applyAddresses(socket, clientAddresses);
 }
 
-function applyAddresses(socket: Socket, conveyed: ProxiedAddresses | null): void {
-  proxied.set(socket, conveyed);
-  for (const [name, value] of Object.entries(conveyed ?? {})) Object.defineProperty(socket, name, { value });
+function applyAddresses(socket: Socket, clientAddresses: ProxiedAddresses | null): void {
+  proxied.set(socket, clientAddresses);
+  for (const [name, value] of Object.entries(clientAddresses ?? {}))
+    Object.defineProperty(socket, name, { value });
 }
 
-type Outcome = 'closed' | { readonly problem: string } | { readonly conveyed: ProxiedAddresses | null };
+type Outcome =
+  'closed' | { readonly problem: string } | { readonly clientAddresses: ProxiedAddresses | null };
 
 /** Leaves what follows the header in the socket. A TCP health check closes without sending anything. */
 function readHeader(socket: Socket): Promise<Outcome> {

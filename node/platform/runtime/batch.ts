@@ -8,13 +8,14 @@
 /** Returns a function that accepts one item. `flush` receives all items of an iteration, in order. */
 export function batchPerTick<T>(flush: (items: T[]) => void): (item: T) => void {
   let items: T[] = [];
-  const end = (): void => {
+  const flushBatch = (): void => {
     const batch = items;
     items = [];
     flush(batch);
   };
   return (item) => {
-    if (items.push(item) === 1) setImmediate(end);
+    items.push(item);
+    if (items.length === 1) setImmediate(flushBatch);
   };
 }
 

@@ -10,6 +10,7 @@ export interface Confinement {
   readonly prefix: readonly string[];
   /** The user that the program runs as, or null for this process's user. */
   readonly user: number | null;
+  /** `none`: it has an empty network namespace. `refused`: the host does not allow creating one. */
   readonly network: 'none' | 'refused';
 }
 
@@ -17,11 +18,11 @@ interface ConfinementOptions {
   /** A script that Node.js must be able to read. The user is not changed if that would prevent it. */
   readonly readableScript?: string;
   /** The kernel kills the program when the thread that started it ends. */
-  readonly endsWithParent?: boolean;
+  readonly killWithParent?: boolean;
 }
 
 /** Whatever the system does not allow is skipped. Under systemd, `User=` and `PrivateNetwork=` do the same for a whole service. */
-export function detectConfinement({ readableScript, endsWithParent }: ConfinementOptions = {}): Confinement {
+export function detectConfinement({ readableScript, killWithParent }: ConfinementOptions = {}): Confinement {
   const isRoot = process.getuid?.() === 0;
   const probe =
     readableScript === undefined ? ['true'] : ['test', '-r', readableScript, '-a', '-x', process.execPath];
@@ -32,7 +33,7 @@ export function detectConfinement({ readableScript, endsWithParent }: Confinemen
     : [];
   const unshare = isRoot ? ['unshare', '--net'] : ['unshare', '--user', '--map-current-user', '--net'];
   const network = ifAllowed(unshare, ...setpriv);
-  const deathSignal = endsWithParent ? ifAllowed(['setpriv', '--pdeathsig', 'KILL']) : [];
+  const deathSignal = killWithParent ? ifAllowed(['setpriv', '--pdeathsig', 'KILL']) : [];
   return {
     prefix: [...network, ...setpriv, ...deathSignal],
     user: setpriv.length > 0 ? NOBODY : null,

@@ -9,7 +9,7 @@ import { getHeapStatistics } from 'node:v8';
 import { shrinkHeap } from './collect-garbage.ts';
 
 /** Two checks, because start-up work may fill the first interval. No code is optimised yet. */
-export const AFTER_START_MS = [2000, 2000];
+export const STARTUP_CHECK_INTERVALS_MS = [2000, 2000];
 const POLL_MS = 30_000; // A shorter lull does not count as idle.
 const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
 const IDLE_CPU_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
@@ -19,13 +19,13 @@ const GROWTH_SHARE_MIN = 0.1;
 
 export interface IdleThread {
   /** CPU time used so far. */
-  usedMs(): number;
+  cpuTimeMs(): number;
   memoryBytes(): number;
   release(): void;
 }
 
 const THIS_THREAD: IdleThread = {
-  usedMs() {
+  cpuTimeMs() {
     const { user, system } = process.threadCpuUsage();
     return (user + system) / 1000;
   },
@@ -39,23 +39,26 @@ const THIS_THREAD: IdleThread = {
   },
 };
 
-/** Runs for the life of the thread. `earlyMs` are shorter intervals for the first checks. */
-export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleThread = THIS_THREAD): void {
+/** Runs for the life of the thread. `earlyIntervalsMs` are shorter intervals for the first checks. */
+export function releaseMemoryWhenIdle(
+  earlyIntervalsMs: readonly number[],
+  thread: IdleThread = THIS_THREAD,
+): void {
   let baselineBytes = 0;
   const hasGrown = (): boolean =>
     thread.memoryBytes() - baselineBytes > Math.max(GROWTH_BYTES_MIN, baselineBytes * GROWTH_SHARE_MIN);
 
-  function check([earlyIntervalMs, ...nextMs]: readonly number[]): void {
+  function check([earlyIntervalMs, ...remainingIntervalsMs]: readonly number[]): void {
     const intervalMs = earlyIntervalMs ?? POLL_MS;
-    const beforeMs = thread.usedMs();
+    const cpuBeforeMs = thread.cpuTimeMs();
     setTimeout(() => {
-      const isIdle = thread.usedMs() - beforeMs < intervalMs * IDLE_CPU_SHARE_MAX;
-      if (!isIdle || !hasGrown()) return check(nextMs);
+      const isIdle = thread.cpuTimeMs() - cpuBeforeMs < intervalMs * IDLE_CPU_SHARE_MAX;
+      if (!isIdle || !hasGrown()) return check(remainingIntervalsMs);
       thread.release();
       baselineBytes = thread.memoryBytes();
       if (earlyIntervalMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
       else check([]);
     }, intervalMs).unref();
   }
-  check(earlyMs);
+  check(earlyIntervalsMs);
 }

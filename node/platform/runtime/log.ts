@@ -12,7 +12,7 @@ export type Log = Logger;
 
 /** Syslog severities (RFC 5424 §6.2.1) for pino's levels: trace, debug, info, warn, error, fatal. */
 const SEVERITIES = [7, 7, 6, 4, 3, 2];
-const ERROR = 3;
+const ERROR_SEVERITY = 3;
 
 let stderr:
   | { readonly stream: pino.DestinationStream; readonly format: (line: string) => string }
@@ -21,7 +21,7 @@ let forwarder: ((line: string) => void) | undefined;
 
 /** A line that is not JSON comes from a crashing process, so it counts as an error. */
 export function parseSeverity(line: string): number {
-  return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR;
+  return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR_SEVERITY;
 }
 
 /** systemd.exec(5): JOURNAL_STREAM, and SyslogLevelPrefix. */
@@ -31,14 +31,14 @@ function isJournal(): boolean {
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
 }
 
-function lineFormat(): (line: string) => string {
+function selectLineFormatter(): (line: string) => string {
   if (isJournal()) return (line) => `<${parseSeverity(line)}>${line}`;
   return isatty(2) ? formatReadableLine : (line) => line;
 }
 
 /** `line` includes its line break. */
 export function writeLogLine(line: string): void {
-  stderr ??= { stream: pino.destination({ dest: 2, sync: true }), format: lineFormat() };
+  stderr ??= { stream: pino.destination({ dest: 2, sync: true }), format: selectLineFormatter() };
   stderr.stream.write(stderr.format(line));
   forwarder?.(line);
 }

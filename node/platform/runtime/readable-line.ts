@@ -23,12 +23,12 @@ function parseEntry(line: string): Record<string, unknown> | null {
 export function formatReadableLine(line: string): string {
   const entry = parseEntry(line);
   if (entry === null) return line;
-  const { level, time, name, process: subject, msg = '', ...fields } = entry;
-  const clock = new Date(String(time)).toTimeString().slice(0, 8);
+  const { level, time, name, process: processName, msg = '', ...fields } = entry;
+  const timeOfDay = new Date(String(time)).toTimeString().slice(0, 8);
   const label = pino.levels.labels[Number(level)] ?? String(level);
   // The supervisor uses `process` for the process that a line is about.
-  const details = Object.entries({ ...(subject !== name && { process: subject }), ...fields }).map(
+  const details = Object.entries({ ...(processName !== name && { process: processName }), ...fields }).map(
     ([key, value]) => ` ${key}=${formatValue(value)}`,
   );
-  return `${escapeControls(`${clock} ${label.padEnd(5)} ${name}: ${msg}${details.join('')}`)}\n`;
+  return `${escapeControls(`${timeOfDay} ${label.padEnd(5)} ${name}: ${msg}${details.join('')}`)}\n`;
 }

@@ -13,16 +13,16 @@ export function isSupervised(): boolean {
 }
 
 /** The supervisor exited before this process came up, so it must not take resources that its successor needs. */
-export function isAbandoned(): boolean {
+export function isOrphaned(): boolean {
   return process.channel !== undefined && SUPERVISOR_VARIABLE in process.env && !isSupervised();
 }
 
 /** Service managers, in addition to process 1. */
-const MANAGERS =
+const SERVICE_MANAGERS =
   'systemd runsv s6-supervise supervise supervisord tini dumb-init docker-init catatonit'.split(' ');
 
 /** Whether this process was started as a service, directly or through the launcher. */
-export function isUnit(): boolean {
+export function isStartedAsService(): boolean {
   if (isatty(0)) return false;
   const isLaunched = process.env.SEALGATE_LAUNCHER === String(process.ppid); // deploy/sealgate.mjs
   const startedPid = isLaunched ? process.ppid : process.pid;
@@ -33,7 +33,7 @@ export function isUnit(): boolean {
     // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
     [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(startedPid) ||
     parent === 1 ||
-    MANAGERS.includes(readProcFile(parent, 'comm').trim()) ||
+    SERVICE_MANAGERS.includes(readProcFile(parent, 'comm').trim()) ||
     writesToJournal()
   );
 }

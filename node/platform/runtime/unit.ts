@@ -29,8 +29,9 @@ export const connectToUnit = (name: string): Socket =>
 
 /** Writes the variables and command for a service's next run, in the form of env(1), one argument per line. */
 export function writeUnitVariables(path: string, args: readonly string[]): void {
-  const broken = args.find((arg) => arg.includes('\n'));
-  if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
+  const multilineArg = args.find((arg) => arg.includes('\n'));
+  if (multilineArg !== undefined)
+    throw new Error(`a line break cannot be part of ${JSON.stringify(multilineArg)}`);
   const text = args.map((arg) => `${arg}\n`).join('');
   replaceFile(path, text, 0o644, { ignoreUmask: true }); // The service runs as another user.
 }
@@ -45,7 +46,8 @@ export function acceptUnitConnections(count: number): Promise<Socket[]> {
     const callers: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       socket.on('error', () => {}); // `close` follows.
-      if (callers.push(socket) < count) return;
+      callers.push(socket);
+      if (callers.length < count) return;
       server.close();
       resolve(callers);
     });

@@ -31,6 +31,8 @@ export function isInSubnet(address: string, subnet: string): boolean {
 /** Ignores prefixes and the spelling of IPv6 addresses. */
 export const isSameHost = (a: string, b: string): boolean => isInSubnet(a, stripCidrPrefix(b));
 
-/** Those of `addresses` that are on an interface. */
-export const presentAddresses = (addresses: readonly string[], local: readonly LocalAddress[]): string[] =>
-  addresses.filter((address) => local.some(({ cidr }) => isSameHost(cidr, address)));
+/** Returns the addresses that are assigned to a local interface. */
+export const filterAssignedAddresses = (
+  addresses: readonly string[],
+  local: readonly LocalAddress[],
+): string[] => addresses.filter((address) => local.some(({ cidr }) => isSameHost(cidr, address)));

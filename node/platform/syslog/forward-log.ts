@@ -23,7 +23,7 @@ let forwarding: { readonly settingsKey: string; readonly sender: SyslogSender | 
 const problemFile = (layout: Layout): string => join(layout.levels, 'syslog-problem');
 
 /** The current forwarding problem, for the alert, or null. */
-export const syslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
+export const readSyslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
 
 /** Applies these settings. Returns true if newly started processes must send their lines through `relayChildLog`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
@@ -62,7 +62,9 @@ export function relayChildLog(stderr: Readable): void {
     rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
     for (const line of lines) if (line !== '') writeLogLine(`${line}\n`);
   });
-  stderr.on('end', () => rest !== '' && writeLogLine(`${rest}\n`));
+  stderr.on('end', () => {
+    if (rest !== '') writeLogLine(`${rest}\n`);
+  });
 }
 
 /** Forwards a line from a service, which writes to the journal itself. */

@@ -21,7 +21,7 @@ import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
 const STALL_TIMEOUT_MS = 10_000; // A server that accepts nothing for this long is considered down.
 const REJECTION_WAIT_MS = 1_000; // How long to wait for a server to object.
 const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
-const APP = 'sealgate';
+const APP_NAME = 'sealgate';
 
 export interface SyslogMessage {
   /** 0 to 7 (RFC 5424 §6.2.1). */
@@ -40,16 +40,16 @@ export interface SyslogLink {
   destroy(): void;
 }
 
-type Sender = Pick<Settings, 'hostname' | 'logs'>;
+type SyslogSettings = Pick<Settings, 'hostname' | 'logs'>;
 
-function facilityCode({ logs: { facility } }: Sender): number {
+function facilityCode({ logs: { facility } }: SyslogSettings): number {
   if (facility === 'mail') return 2;
   if (facility === 'daemon') return 3;
   return 16 + Number(facility.at(-1)); // local0 to local7
 }
 
-const formatPriority = (sender: Sender, { severity }: SyslogMessage): string =>
-  `<${facilityCode(sender) * 8 + severity}>`;
+const formatPriority = (settings: SyslogSettings, { severity }: SyslogMessage): string =>
+  `<${facilityCode(settings) * 8 + severity}>`;
 
 /** Truncates at a character boundary. */
 function truncate(text: string): string {
@@ -61,19 +61,19 @@ function truncate(text: string): string {
 }
 
 /** Omits the optional byte order mark (RFC 5424 §6.4), which breaks JSON parsers. */
-function encodeMessage(sender: Sender, message: SyslogMessage): Buffer {
-  const host = sender.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
-  const head = `${formatPriority(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
+function encodeMessage(settings: SyslogSettings, message: SyslogMessage): Buffer {
+  const host = settings.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
+  const head = `${formatPriority(settings, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP_NAME}`;
   return Buffer.from(`${head} - ${message.kind} - ${truncate(message.text)}`);
 }
 
-export async function openSyslog(address: SyslogAddress, sender: Sender): Promise<SyslogLink> {
-  if (address.transport === 'unix') return openLogger(address.path, sender);
+export async function openSyslog(address: SyslogAddress, settings: SyslogSettings): Promise<SyslogLink> {
+  if (address.transport === 'unix') return openLogger(address.path, settings);
   const { transport, host, port } = address;
-  if (transport === 'udp') return openUdp(host, port, sender);
-  const socket = transport === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
+  if (transport === 'udp') return openUdp(host, port, settings);
+  const socket = transport === 'tls' ? await secureSocket(host, port, settings) : connect({ host, port });
   const link = createStreamLink(socket, (message) => {
-    const bytes = encodeMessage(sender, message);
+    const bytes = encodeMessage(settings, message);
     return [Buffer.from(`${bytes.length} `), bytes];
   });
   socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
@@ -118,7 +118,7 @@ function explainTlsError(error: NodeJS.ErrnoException): Error {
   return new Error(`the server rejected the TLS connection (${alert})${hint}`);
 }
 
-async function secureSocket(host: string, port: number, { logs }: Sender): Promise<Socket> {
+async function secureSocket(host: string, port: number, { logs }: SyslogSettings): Promise<Socket> {
   const { connectTls } = await import('#node/platform/fetch/connect-tls.ts');
   const { publicTlsOptions } = await import('#node/platform/fetch/public-cas.ts');
   const files = [logs.tlsCaFile, logs.tlsCertificate, logs.tlsKey];
@@ -145,18 +145,18 @@ function createStreamLink(stream: Writable, frame: (message: SyslogMessage) => B
   stream.on('error', (error) => {
     failure ??= error;
   });
-  async function complete(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
+  async function runWrite(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
     const error = await destroyIfStalled(stream, new Promise<Error | null | undefined>(begin));
     if (error || stream.errored) throw failure ?? stream.errored ?? error;
   }
   return {
-    send: (messages) => complete((done) => stream.write(Buffer.concat(messages.flatMap(frame)), done)),
-    end: () => complete((done) => stream.end(done)),
+    send: (messages) => runWrite((done) => stream.write(Buffer.concat(messages.flatMap(frame)), done)),
+    end: () => runWrite((done) => stream.end(done)),
     destroy: () => void stream.destroy(),
   };
 }
 
-async function openUdp(host: string, port: number, sender: Sender): Promise<SyslogLink> {
+async function openUdp(host: string, port: number, settings: SyslogSettings): Promise<SyslogLink> {
   const { address, family } = await lookup(host);
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   let failure: Error | null = null;
@@ -176,7 +176,7 @@ async function openUdp(host: string, port: number, sender: Sender): Promise<Sysl
   };
   return {
     async send(messages) {
-      for (const message of messages) await send(encodeMessage(sender, message));
+      for (const message of messages) await send(encodeMessage(settings, message));
       await check();
     },
     end: check,
@@ -184,13 +184,13 @@ async function openUdp(host: string, port: number, sender: Sender): Promise<Sysl
   };
 }
 
-async function openLogger(path: string, sender: Sender): Promise<SyslogLink> {
+async function openLogger(path: string, settings: SyslogSettings): Promise<SyslogLink> {
   const options = ['--socket-errors=on', '--prio-prefix', '--size', '8000'];
-  const child = spawn('logger', [...options, '--tag', APP, '--socket', path], {
+  const child = spawn('logger', [...options, '--tag', APP_NAME, '--socket', path], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   const link = createStreamLink(child.stdin, (message) => [
-    Buffer.from(`${formatPriority(sender, message)}${truncate(message.text)}\n`),
+    Buffer.from(`${formatPriority(settings, message)}${truncate(message.text)}\n`),
   ]);
   // `logger` keeps running after an error, so stop it at its first message.
   let stderr = '';

@@ -34,16 +34,16 @@ export function createSyslogSender(
   let problem: string | null = null;
   let running: Promise<void> | null = null;
   const notify = (currentProblem: string | null): void => {
-    const isNew = (currentProblem === null) !== (problem === null);
+    const hasChanged = (currentProblem === null) !== (problem === null);
     problem = currentProblem;
-    if (isNew) onState(currentProblem);
+    if (hasChanged) onState(currentProblem);
   };
 
   async function sendBatch(): Promise<void> {
     link ??= await open();
     const batch = waiting.slice(0, BATCH_SIZE);
     const lost = dropped;
-    await link.send([...batch, ...(lost > 0 ? [lossNotice(lost)] : [])]);
+    await link.send([...batch, ...(lost > 0 ? [createLossNotice(lost)] : [])]);
     if (problem !== null) await pause(RECOVERY_MS, closed.signal).then(() => link?.send([]));
     dropped -= lost;
     for (const { text } of waiting.splice(0, batch.length)) waitingChars -= text.length;
@@ -87,7 +87,7 @@ export function createSyslogSender(
   };
 }
 
-function lossNotice(lines: number): SyslogMessage {
+function createLossNotice(lines: number): SyslogMessage {
   const text = JSON.stringify({ level: 40, process: 'start', lines, msg: 'log lines were dropped' });
   return { severity: WARNING, atMs: Date.now(), kind: 'log', text };
 }

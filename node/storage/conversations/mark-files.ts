@@ -29,10 +29,10 @@ export const formatMonth = (atMs: number): string => new Date(atMs).toISOString(
 export const newFileName = (month: string): string => `${month}.${randomBytes(8).toString('hex')}`;
 export const isMarkFile = (name: string): boolean => FILE_NAME.test(name);
 
-/** Exists from the start of `peer` until it has the marks that other gateways made while it was down. */
-export const behindFlagPath = (folder: string): string => join(folder, 'behind');
+/** A flag file that exists until the `peer` process has fetched the marks recorded elsewhere while it was down. */
+export const catchingUpFlagPath = (folder: string): string => join(folder, 'behind');
 
-/** Exists while a failed gateway's unprocessed messages await takeover. They may start conversations. */
+/** A flag file that exists while a failed gateway's messages await takeover. They may start conversations. */
 export const takeoverFlagPath = (folder: string): string => join(folder, 'awaiting-takeover');
 
 export function isExpired(name: string, nowMs: number): boolean {

@@ -1,4 +1,4 @@
-/** Stores and looks up the marks of protected conversations for `protect`, including those from other gateways. */
+/** Stores and looks up the marks of protected conversations for the `protect` process, including those from other gateways. */
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import {
-  behindFlagPath,
+  catchingUpFlagPath,
   entryDigest,
   entryMarks,
   type FindMarks,
@@ -80,7 +80,7 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
       return keys.map((key) => table.get(keyDigest(key)));
     },
     state() {
-      if (existsSync(behindFlagPath(folder))) return 'incomplete';
+      if (existsSync(catchingUpFlagPath(folder))) return 'incomplete';
       const flag = statSync(takeoverFlagPath(folder), { throwIfNoEntry: false });
       if (!flag) return 'complete';
       return Math.abs(nowMs() - flag.mtimeMs) < TAKEOVER_WAIT_MS ? 'pending' : 'incomplete';

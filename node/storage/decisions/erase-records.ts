@@ -29,7 +29,8 @@ export async function eraseRecords(
     const blocks = [sealer.header(readFileSync(publicKeyPath))];
     for (let offset = 0; offset < remaining.length; offset += BLOCK_LINES)
       blocks.push(await sealer.sealBlock(remaining.slice(offset, offset + BLOCK_LINES)));
-    if (statSync(path).size !== size) continue;
+    if (statSync(path).size !== size) continue; // It has grown meanwhile, so read it again.
+
     return remaining.length === 0 ? rmSync(path) : writeDurable(path, Buffer.concat(blocks));
   }
 }

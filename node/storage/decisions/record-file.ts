@@ -17,7 +17,7 @@ import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 
 const MAGIC = Buffer.from('SGD1');
-const HEAD_BYTES = 6;
+const HEADER_PREFIX_BYTES = 6;
 const LENGTH_BYTES = 4;
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
@@ -44,7 +44,7 @@ export class RecordSealer {
   /** The file's header. */
   header(recipientPublicKey: Uint8Array): Buffer {
     const sealedKey = sealToPublicKey(recipientPublicKey, this.#key.export());
-    const head = Buffer.alloc(HEAD_BYTES);
+    const head = Buffer.alloc(HEADER_PREFIX_BYTES);
     MAGIC.copy(head);
     head.writeUInt16BE(sealedKey.length, MAGIC.length);
     return Buffer.concat([head, sealedKey]);
@@ -52,11 +52,11 @@ export class RecordSealer {
 
   /** Calls must not overlap. */
   async sealBlock(lines: readonly string[]): Promise<Buffer> {
-    const plain = await deflate(Buffer.from(lines.join('\n')), { level: COMPRESSION_LEVEL });
+    const compressed = await deflate(Buffer.from(lines.join('\n')), { level: COMPRESSION_LEVEL });
     const cipher = createCipheriv('aes-256-gcm', this.#key, blockNonce(this.#blocks++));
     const length = Buffer.alloc(LENGTH_BYTES);
-    length.writeUInt32BE(plain.length + TAG_BYTES);
-    return Buffer.concat([length, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+    length.writeUInt32BE(compressed.length + TAG_BYTES);
+    return Buffer.concat([length, cipher.update(compressed), cipher.final(), cipher.getAuthTag()]);
   }
 }
 
@@ -92,10 +92,10 @@ export async function readRecordLines(
 ): Promise<string[]> {
   const bytes = readIfExists(path);
   if (!bytes) return [];
-  if (bytes.length < HEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return [];
-  const start = HEAD_BYTES + bytes.readUInt16BE(MAGIC.length);
+  if (bytes.length < HEADER_PREFIX_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return [];
+  const start = HEADER_PREFIX_BYTES + bytes.readUInt16BE(MAGIC.length);
   if (bytes.length <= start) return [];
-  const key = createSecretKey(await unsealKey(bytes.subarray(HEAD_BYTES, start)));
+  const key = createSecretKey(await unsealKey(bytes.subarray(HEADER_PREFIX_BYTES, start)));
   const lines: string[] = [];
   let offset = start;
   for (let index = 0; offset + LENGTH_BYTES <= bytes.length; index += 1) {

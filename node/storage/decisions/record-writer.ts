@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -26,7 +26,8 @@ const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs.
 const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
 const FILE_SPAN_MS = 6 * HOUR_MS; // A record is deleted at most this long after its retention period ends.
 const TOTAL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
-const PRUNE_INTERVAL_MS = 600_000;
+const PRUNE_INTERVAL_MS = 10 * MINUTE_MS;
+const ESTIMATED_COMPRESSION_RATIO = 4;
 
 export interface RecordWriter {
   /** Writes one record. */
@@ -62,7 +63,7 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
   let timer: NodeJS.Timeout | null = null;
   let failing = false;
   let file: OpenFile | null = null;
-  const writing = new Lock();
+  const writeLock = new Lock();
 
   function reportFailure(error: Error): void {
     if (!failing) onError(error);
@@ -75,13 +76,13 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
       reportFailure(error as Error);
     }
     // An open file would stay on the disk after it has expired.
-    void writing.run(async () => {
+    void writeLock.run(async () => {
       if (file && nowMs() - file.startMs > FILE_SPAN_MS) await closeFile().catch(reportFailure);
     });
   };
   removeOld();
-  const pruning = setInterval(removeOld, PRUNE_INTERVAL_MS);
-  pruning.unref();
+  const pruneTimer = setInterval(removeOld, PRUNE_INTERVAL_MS);
+  pruneTimer.unref();
 
   async function ensureFile(bytes: number, startMs: number): Promise<OpenFile> {
     const isFull =
@@ -116,9 +117,9 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
     const sinceMs = batchStartMs;
     lines = [];
     batchChars = 0;
-    void writing.run(async () => {
+    void writeLock.run(async () => {
       try {
-        const target = await ensureFile(chars / 4, sinceMs);
+        const target = await ensureFile(chars / ESTIMATED_COMPRESSION_RATIO, sinceMs);
         const bytes = await target.sealer.sealBlock(batch);
         await target.handle.appendFile(bytes);
         target.sizeBytes += bytes.length;
@@ -144,9 +145,9 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
       else timer ??= setTimeout(flush, BATCH_MS);
     },
     async close() {
-      clearInterval(pruning);
+      clearInterval(pruneTimer);
       flush();
-      await writing.idle();
+      await writeLock.idle();
       await closeFile();
     },
   };

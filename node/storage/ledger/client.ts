@@ -187,7 +187,7 @@ export function createLeaderClient(socketPath: string): Pick<ClusterPort, 'isLea
   const closed = new AbortController();
   return {
     isLeader: (job) =>
-      retryWhileDisconnected(() => ipc.call('cluster.leads', { job }), LEDGER_WAIT_MS, closed.signal),
+      retryWhileDisconnected(() => ipc.call('cluster.isLeader', { job }), LEDGER_WAIT_MS, closed.signal),
     close() {
       closed.abort();
       ipc.close();

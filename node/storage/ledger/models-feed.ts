@@ -54,7 +54,7 @@ async function replayLog(
   models: ReadModels,
 ): Promise<{ successor: ReadModels; last: Head }> {
   const last = await ledger.head();
-  const successor = models.successor();
+  const successor = models.createSuccessor();
   await replayInto(ledger, successor, last.position);
   return { successor, last };
 }
@@ -94,7 +94,7 @@ const FINAL_SAVE_TIMEOUT_MS = 3000; // The ledger may already be gone, and shutd
 
 export interface ModelsFeed {
   /** Resolves when the models have seen this position. */
-  reached(position: bigint): Promise<void>;
+  waitForPosition(position: bigint): Promise<void>;
   /** Rejects if the feed fails permanently. */
   readonly done: Promise<void>;
   /** Stops the feed and tries to save a final snapshot. Never rejects. */
@@ -135,10 +135,10 @@ export async function feedModels(
   const waiters: { position: bigint; resolve: () => void }[] = [];
   const caughtUp = Promise.withResolvers<void>();
   let head: Head | null = null;
-  const from = models.position;
+  const restoredPosition = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
-  let savedAt = from;
-  const saving = new Lock();
+  let savedAt = restoredPosition;
+  const saveLock = new Lock();
   let pause = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
   let isStopped = false;
   const save = async (minNewEvents: bigint): Promise<void> => {
@@ -190,12 +190,12 @@ export async function feedModels(
     }
     wakeWaiters();
     if (savesSnapshots && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
-      void saving.run(() => save(saveEveryEvents));
+      void saveLock.run(() => save(saveEveryEvents));
     }
     if (batch.caughtUp) caughtUp.resolve();
   });
   await Promise.race([caughtUp.promise, subscription.done]);
-  if (isLarge || models.position - from > LONG_REPLAY_EVENTS) collectGarbage();
+  if (isLarge || models.position - restoredPosition > LONG_REPLAY_EVENTS) collectGarbage();
   return {
     done: subscription.done,
     async stop() {
@@ -203,8 +203,8 @@ export async function feedModels(
       pause?.resolve();
       subscription.stop();
       if (!savesSnapshots) return;
-      const last = saving.run(() => save(1n));
-      await withTimeout(last, FINAL_SAVE_TIMEOUT_MS);
+      const finalSave = saveLock.run(() => save(1n));
+      await withTimeout(finalSave, FINAL_SAVE_TIMEOUT_MS);
     },
     fork() {
       const base = models.position;
@@ -228,7 +228,7 @@ export async function feedModels(
         },
       };
     },
-    reached(position) {
+    waitForPosition(position) {
       if (hasReached(position)) return Promise.resolve();
       return new Promise((resolve) => {
         waiters.push({ position, resolve });

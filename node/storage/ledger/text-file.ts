@@ -52,7 +52,7 @@ export function openTextFile(path: string, { isPersistent }: { isPersistent: boo
   });
 }
 
-interface Files {
+interface TextFiles {
   /** Creates an empty file and returns its descriptor. */
   create(): number;
   /** Deletes the persistent file, which may hold erased certificates, if this process keeps it. */
@@ -65,7 +65,7 @@ interface Files {
 /** A replaced store keeps its files open for as long as a certificate or key refers to it. */
 const closeOnCollect = new FinalizationRegistry<() => void>((close) => close());
 
-export function createTextStore(files: Files): TextStore {
+export function createTextStore(files: TextFiles): TextStore {
   const { create, remove, openExisting, isPersistent } = files;
   /** Bytes before `snapshotEnd` are in `snapshotFile`, and all others in `file`, at the same offset. */
   let snapshotFile: number | null = null;
@@ -74,7 +74,7 @@ export function createTextStore(files: Files): TextStore {
   let hash = createHash('sha256');
   let unwritten: Block[] = [];
   let buffer: Block = { start: 0, bytes: Buffer.alloc(BLOCK_BYTES) };
-  let used = 0;
+  let bufferedBytes = 0;
 
   function appendBlock(block: Block): void {
     if (isPersistent) hash.update(block.bytes);
@@ -92,9 +92,9 @@ export function createTextStore(files: Files): TextStore {
   }
 
   function flushBuffer(): void {
-    appendBlock({ start: buffer.start, bytes: buffer.bytes.subarray(0, used) });
-    buffer = { start: buffer.start + used, bytes: buffer.bytes };
-    used = 0;
+    appendBlock({ start: buffer.start, bytes: buffer.bytes.subarray(0, bufferedBytes) });
+    buffer = { start: buffer.start + bufferedBytes, bytes: buffer.bytes };
+    bufferedBytes = 0;
   }
 
   function close(): void {
@@ -104,7 +104,7 @@ export function createTextStore(files: Files): TextStore {
   }
 
   return {
-    successor() {
+    createSuccessor() {
       remove?.();
       closeOnCollect.register(this, close);
       return createTextStore(files);
@@ -113,14 +113,14 @@ export function createTextStore(files: Files): TextStore {
       const bytes = Buffer.from(text, 'base64url');
       if (bytes.length >= TEXT_BYTES_MAX)
         throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
-      if (used + bytes.length > BLOCK_BYTES) flushBuffer();
-      const start = buffer.start + used;
+      if (bufferedBytes + bytes.length > BLOCK_BYTES) flushBuffer();
+      const start = buffer.start + bufferedBytes;
       if (bytes.length > BLOCK_BYTES) {
         appendBlock({ start, bytes });
         buffer = { start: start + bytes.length, bytes: buffer.bytes };
       } else {
-        buffer.bytes.set(bytes, used);
-        used += bytes.length;
+        buffer.bytes.set(bytes, bufferedBytes);
+        bufferedBytes += bytes.length;
       }
       return start * TEXT_BYTES_MAX + bytes.length;
     },
@@ -141,7 +141,7 @@ export function createTextStore(files: Files): TextStore {
     },
     save(): SavedTexts {
       if (!isPersistent) throw new Error('a temporary text store cannot be saved');
-      if (used > 0) flushBuffer();
+      if (bufferedBytes > 0) flushBuffer();
       const pending = unwritten; // There may be disk space again.
       unwritten = [];
       for (const block of pending) write(block);
@@ -154,7 +154,7 @@ export function createTextStore(files: Files): TextStore {
       if (bytes === 0) remove?.();
       snapshotEnd = bytes;
       unwritten = [];
-      used = 0;
+      bufferedBytes = 0;
       buffer = { start: bytes, bytes: buffer.bytes };
       hash = createHash('sha256');
       if (bytes > 0) {

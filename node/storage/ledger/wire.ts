@@ -24,7 +24,7 @@ export interface LedgerCalls {
   redact(request: { changes: readonly RedactedContent[]; meta: RedactionMeta }): Position | null;
   lastRedaction(): Position;
   purge(): void;
-  read(request: { from: Position; limit: number } & AsRecords): WireEvents;
+  read(request: { from: Position; limit: number } & RecordListOption): WireEvents;
   head(level: 'quorum' | null): Head;
   status(): LogStatus;
   identity(): Result<LedgerPort['identity']>;
@@ -51,12 +51,12 @@ export interface LedgerCalls {
   'cluster.view'(): ClusterView;
   'cluster.claimSpool'(request: { node: string; epoch: number }): Result<ClusterPort['claimSpool']>;
   'cluster.renewSpool'(request: { epoch: number }): Result<ClusterPort['renewSpool']>;
-  'cluster.leads'(request: { job: string }): boolean;
+  'cluster.isLeader'(request: { job: string }): boolean;
 }
 
 export interface LedgerStreams {
-  subscribe(request: { from: Position } & AsRecords): WireChunk;
-  readStream(request: { stream: string } & AsRecords): WireChunk;
+  subscribe(request: { from: Position } & RecordListOption): WireChunk;
+  readStream(request: { stream: string } & RecordListOption): WireChunk;
   copy(): LogChunk;
   'cluster.follow'(): ClusterView;
 }
@@ -73,7 +73,7 @@ export interface ReceivedChunk {
  */
 export type WireEvents = Buffer | readonly StoredEvent[];
 
-interface AsRecords {
+interface RecordListOption {
   readonly asRecords?: true;
 }
 

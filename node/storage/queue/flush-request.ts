@@ -32,13 +32,13 @@ const writeJson = (path: string, value: object): void => replaceFile(path, JSON.
 export async function requestFlush(folder: string, domain: string): Promise<number | null> {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const name = `${randomBytes(8).toString('hex')}${FLUSH_REQUEST_SUFFIX}`;
-  const response = join(folder, `${name}${FLUSH_RESPONSE_SUFFIX}`);
+  const responsePath = join(folder, `${name}${FLUSH_RESPONSE_SUFFIX}`);
   writeJson(join(folder, name), flushRequestSchema.parse({ domain }));
-  const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
-  while (performance.now() < untilMs) {
+  const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+  while (performance.now() < deadlineMs) {
     try {
-      const { waiting } = flushResponseSchema.parse(JSON.parse(readFileSync(response, 'utf8')));
-      rmSync(response, { force: true });
+      const { waiting } = flushResponseSchema.parse(JSON.parse(readFileSync(responsePath, 'utf8')));
+      rmSync(responsePath, { force: true });
       return waiting;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -48,6 +48,6 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
   return null;
 }
 
-export function writeFlushResponse(folder: string, request: string, waiting: number): void {
-  writeJson(join(folder, `${request}${FLUSH_RESPONSE_SUFFIX}`), { waiting });
+export function writeFlushResponse(folder: string, requestFileName: string, waiting: number): void {
+  writeJson(join(folder, `${requestFileName}${FLUSH_RESPONSE_SUFFIX}`), { waiting });
 }

@@ -18,13 +18,13 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { isQueueId } from './queue-header.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
-const BY_CHARS_MAX = 200;
+const ACTOR_CHARS_MAX = 200;
 const REASON_CHARS_MAX = 500;
-const RESULT_TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for this one.
+const RESULT_TIMEOUT_MS = 7000; // Shorter than the timeout of a gateway that forwards the command.
 const POLL_MS = 20;
 
-const by = z.string().max(BY_CHARS_MAX);
-const auditFields = { by, reason: z.string().max(REASON_CHARS_MAX).optional() };
+const actor = z.string().max(ACTOR_CHARS_MAX);
+const auditFields = { by: actor, reason: z.string().max(REASON_CHARS_MAX).optional() };
 const queueId = z.string().refine(isQueueId, 'not a queue id');
 const domain = z.string().min(1).max(DOMAIN_CHARS_MAX);
 
@@ -46,7 +46,7 @@ export const queueCommandSchema = z.discriminatedUnion('command', [
   /** Retry everything for `example.org`, or for `.example.org` including its subdomains. Messages on hold are skipped. */
   z.strictObject({ command: z.literal('flush'), domain, ...auditFields }),
   /** Allow these ids to be queued again, because their message has come back from another gateway. */
-  z.strictObject({ command: z.literal('forget'), queueIds: z.array(queueId), by }),
+  z.strictObject({ command: z.literal('forget'), queueIds: z.array(queueId), by: actor }),
   /** Apply one action to every message with a pending recipient in the domain (written as for `flush`). */
   z.strictObject({
     command: z.literal('each'),

@@ -83,12 +83,12 @@ export interface FollowUpMessage {
 export interface QueuedForCloud {
   /** The cloud server that relays to recipients without a cloud mailbox, or null if the gateway does. */
   readonly out: string | null;
-  /** Loop marks, keyed by place (domain/mail/cloud/loop-mark.ts). */
+  /** Loop marks, keyed by `<direction>/<server>` (domain/mail/cloud/loop-mark.ts). */
   readonly marks: Readonly<Record<string, string>>;
   /** A test message. It goes to this server even while other mail is not returned there. */
   readonly test?: {
     readonly server: string;
-    /** The route under test (`routeDigest`). Delivery by another route would prove nothing. */
+    /** The `routeDigest` of the route under test. Delivery by another route would prove nothing. */
     readonly way: string;
   };
 }

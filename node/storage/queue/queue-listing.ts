@@ -19,10 +19,10 @@ export interface QueueListing {
   readonly deferred: readonly QueuedState[];
   /** The ids of messages awaiting their first attempt. */
   readonly fresh: readonly string[];
-  /** The deferred messages, and those fresh ones that the sender has journaled; oldest first. */
-  readonly described: readonly QueuedState[];
-  /** Ids of the other fresh messages. */
-  readonly undescribed: readonly string[];
+  /** All messages in the journal, whether deferred or awaiting their first attempt; oldest first. */
+  readonly journaled: readonly QueuedState[];
+  /** The ids of queue files that are not in the journal yet. */
+  readonly unjournaledIds: readonly string[];
 }
 
 /** The journal's state as read so far. */
@@ -38,10 +38,10 @@ const caches = new WeakMap<Layout, JournalCache>();
 
 export function listQueue(layout: Layout): QueueListing {
   const { states, gone } = readJournal(layout);
-  const undescribed = listQueueIds(layout.queueReady).filter((id) => !states.has(id) && !gone.has(id));
-  const described = [...states.values()].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
-  const fresh = [...described.filter(isFresh).map(({ queueId }) => queueId), ...undescribed];
-  return { deferred: described.filter((state) => !isFresh(state)), fresh, described, undescribed };
+  const unjournaledIds = listQueueIds(layout.queueReady).filter((id) => !states.has(id) && !gone.has(id));
+  const journaled = [...states.values()].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
+  const fresh = [...journaled.filter(isFresh).map(({ queueId }) => queueId), ...unjournaledIds];
+  return { deferred: journaled.filter((state) => !isFresh(state)), fresh, journaled, unjournaledIds };
 }
 
 const isFresh = ({ attempts, held, lastAnswer }: QueuedState): boolean =>
@@ -53,7 +53,7 @@ const isFresh = ({ attempts, held, lastAnswer }: QueuedState): boolean =>
  */
 export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
   const listing = listQueue(layout);
-  let ids = listing.undescribed;
+  let ids = listing.unjournaledIds;
   if (ids.length === 0) return listing;
   const deadlineMs = performance.now() + JOURNALED_WITHIN_MS;
   while (ids.length > 0 && performance.now() < deadlineMs) {
@@ -77,9 +77,11 @@ export function listQueuedRoutes(layout: Layout): Set<string> {
 function readJournal(layout: Layout): JournalCache {
   const path = journalPath(layout);
   const { ino: inode = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
-  const last = caches.get(layout);
-  const isSame = last !== undefined && last.inode === inode && size >= last.readOffset;
-  const cache: JournalCache = isSame ? last : { inode, states: new Map(), gone: new Set(), readOffset: 0 };
+  const cached = caches.get(layout);
+  const isCacheValid = cached !== undefined && cached.inode === inode && size >= cached.readOffset;
+  const cache: JournalCache = isCacheValid
+    ? cached
+    : { inode, states: new Map(), gone: new Set(), readOffset: 0 };
   caches.set(layout, cache);
   if (size === cache.readOffset) return cache;
   const texts = new Map<string, string>();

@@ -58,7 +58,7 @@ export interface QueuedState {
   readonly recipients: readonly RecipientState[];
   /** The last SMTP reply or error. */
   readonly lastAnswer: string;
-  /** Other queued messages whose departure must be remembered for as long as this one is queued. */
+  /** The ids of related messages. The journal remembers their departure while this one is queued. */
   readonly asksFor?: readonly string[];
   /** No delivery starts while any are pending. */
   readonly cancellations?: readonly Cancellation[];
@@ -78,6 +78,7 @@ export function journalPath(layout: Layout): string {
 }
 
 const READ_BYTES = 1024 * 1024;
+const LF = 0x0a;
 
 /** Yields the complete lines after offset `from`, each with its end offset. A torn last line is omitted. */
 export function* journalLines(path: string, from = 0): Generator<{ text: string; endOffset: number }> {
@@ -99,7 +100,7 @@ export function* journalLines(path: string, from = 0): Generator<{ text: string;
       readOffset += length;
       const buffer = Buffer.concat([rest, chunk.subarray(0, length)]);
       let lineStart = 0;
-      for (let end = buffer.indexOf(10, lineStart); end >= 0; end = buffer.indexOf(10, lineStart)) {
+      for (let end = buffer.indexOf(LF, lineStart); end >= 0; end = buffer.indexOf(LF, lineStart)) {
         // Decode each line separately, since a slice would keep a large string alive.
         yield { text: buffer.toString('utf8', lineStart, end), endOffset: restOffset + end + 1 };
         lineStart = end + 1;

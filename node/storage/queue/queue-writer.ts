@@ -2,7 +2,7 @@
  * Writes outgoing messages to the queue, sealed to the sending process and durable when `write` resolves.
  *
  * Each copy is written to `incoming` and synced. Only when all copies of a message are there are they renamed into
- * `ready`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
+ * `readyFolderSync`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
  * that folder covers all copies and all concurrent messages. A copy whose file already exists is left alone (see
  * `buildQueueId`).
  * Errors: `QueueWriteError` with `queue-full` or `unavailable` (retry later), or `queue-broken` (a failed sync, which
@@ -60,7 +60,7 @@ export function createQueueWriter(layout: Layout): QueueWriter {
   const spares = new SpareFiles(layout.queueSpare);
   const writerId = pooledRandomBytes(4).toString('hex');
   let serial = 0;
-  let ready: Promise<FolderSync> | null = null;
+  let readyFolderSync: Promise<FolderSync> | null = null;
 
   /** Returns null if the copy is already queued. */
   async function stageCopy(copy: QueueCopy): Promise<StagedFile | null> {
@@ -69,7 +69,7 @@ export function createQueueWriter(layout: Layout): QueueWriter {
     const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${serial++}.tmp`;
     const sealer = new Sealer(publicKey);
     const pieces = copy.pieces[Symbol.iterator]();
-    const start = readStart(pieces);
+    const start = readLeadingPieces(pieces);
     if (start.isComplete)
       await writeSynced(path, Buffer.concat(sealer.sealAll(copy.header, start.buffered)), spares);
     else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, pieces));
@@ -94,9 +94,9 @@ export function createQueueWriter(layout: Layout): QueueWriter {
   return {
     async write(copies) {
       try {
-        ready ??= FolderSync.open(layout.queueReady, spares);
-        const folder = await ready.catch((error) => {
-          ready = null;
+        readyFolderSync ??= FolderSync.open(layout.queueReady, spares);
+        const folder = await readyFolderSync.catch((error) => {
+          readyFolderSync = null;
           throw error;
         });
         // Fail early if the sync service is down. Otherwise `send` would queue another bounce with each retry.
@@ -108,8 +108,8 @@ export function createQueueWriter(layout: Layout): QueueWriter {
       }
     },
     async close() {
-      await (await ready)?.close();
-      ready = null;
+      await (await readyFolderSync)?.close();
+      readyFolderSync = null;
     },
   };
 }
@@ -135,7 +135,7 @@ export async function writeSystemEntries(
 }
 
 /** Reads a whole small message, or the start of a large one. */
-function readStart(pieces: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
+function readLeadingPieces(pieces: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
   const buffered: Uint8Array[] = [];
   for (let bufferedBytes = 0; bufferedBytes <= WRITE_BYTES; ) {
     const next = pieces.next();

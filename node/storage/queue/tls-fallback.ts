@@ -1,5 +1,5 @@
 /**
- * Requests from `send` to `protect` to decide a message again, because the verified connection that it is bound to has failed.
+ * Requests from `send` to `protect` to re-evaluate a message whose required, verified TLS connection failed.
  *
  * A request only names recipients of a queue entry. The message comes from the original that `protect` has kept, so `send`
  * cannot feed anything into the pipeline. Requests share the folder of the reports to sign, and so count as unfinished
@@ -15,12 +15,13 @@ import { replaceDurably } from './durable-file.ts';
 import { isQueueId, queueFileName } from './queue-header.ts';
 
 const SUFFIX = '.fallback';
+const ERROR_CHARS_MAX = 1000;
 
 const requestSchema = z.object({
   queueId: z.string().refine(isQueueId),
   /** Positions in the entry's envelope. */
   recipients: z.array(z.number().int().min(0)).min(1).readonly(),
-  error: z.string().transform((text) => text.slice(0, 1000)),
+  error: z.string().transform((text) => text.slice(0, ERROR_CHARS_MAX)),
 });
 
 export type FallbackRequest = z.infer<typeof requestSchema>;

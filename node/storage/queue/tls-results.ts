@@ -9,7 +9,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 
-const faultSchema = z.object({
+const failureSchema = z.object({
   /** The result type of RFC 8460 §4.3. */
   type: z.string(),
   /** The mail server. Empty if none was reached. */
@@ -31,12 +31,12 @@ const policyResultsSchema = z.object({
   hosts: z.array(z.string()),
   succeeded: z.number(),
   failed: z.number(),
-  faults: z.array(faultSchema),
+  faults: z.array(failureSchema),
 });
 
 const daySchema = z.record(z.string(), z.array(policyResultsSchema));
 
-export type TlsFaultRow = z.infer<typeof faultSchema>;
+export type TlsFailureRow = z.infer<typeof failureSchema>;
 export type PolicyResults = z.infer<typeof policyResultsSchema>;
 /** Keyed by recipient domain. */
 export type DayResults = z.infer<typeof daySchema>;

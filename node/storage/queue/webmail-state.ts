@@ -21,7 +21,7 @@ const serverSchema = z.object({
   problem: z.object({ kind: z.enum(PROBLEMS), text: z.string(), sinceMs: atMs }).nullable(),
   /** When it last responded, or null if it never has. Not updated while it is healthy. */
   seenAtMs: atMs.nullable(),
-  /** The figures that it last reported, or null if there are none yet. */
+  /** The statistics that it last reported, or null if there are none yet. */
   counts: z
     .object({
       mailboxes: z.number(),
@@ -41,7 +41,7 @@ const serverSchema = z.object({
     .nullable(),
   /** Since when it has lagged behind another server. Null if it is in sync or is the only one. */
   behindSinceMs: atMs.nullable(),
-  /** The responding servers whose mailboxes it is known to have completely. Absent if there are none. */
+  /** The reachable servers whose mailboxes it has fully replicated. Absent if there are none. */
   hasAllOf: z.array(z.string()).optional(),
   /** The protocol features that it last reported. Absent for the first releases. */
   features: z.array(z.string()).optional(),
@@ -69,7 +69,8 @@ export const NO_WEBMAIL: WebmailState = { v: 1, servers: [], refusedPosts: 0 };
 /** A newly added server has no row yet. A file from an incompatible version counts as empty. */
 export function readWebmailState(layout: Pick<Layout, 'webmailState'>): WebmailState {
   const text = readTextIfExists(layout.webmailState);
-  return (text && stateSchema.safeParse(JSON.parse(text)).data) || NO_WEBMAIL;
+  if (!text) return NO_WEBMAIL;
+  return stateSchema.safeParse(JSON.parse(text)).data ?? NO_WEBMAIL;
 }
 
 // The webmail servers. `protect` passes them to `send` in a file sealed to the queue's key, since they include a

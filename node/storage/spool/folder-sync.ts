@@ -12,8 +12,8 @@ import type { SpareFiles } from './spare-files.ts';
 
 /** Makes the folder's current entries durable. */
 export async function syncFolderEntries(folder: string): Promise<void> {
-  const sync = await FolderSync.open(folder);
-  await sync.sync().finally(() => sync.close());
+  const folderSync = await FolderSync.open(folder);
+  await folderSync.sync().finally(() => folderSync.close());
 }
 
 export class FolderSync {
@@ -31,7 +31,7 @@ export class FolderSync {
     this.#spares = spares;
   }
 
-  /** `spares` originate in this folder, and each sync makes some of them usable. */
+  /** `spares` are files recycled from this folder. They are safe to reuse only after a sync of it. */
   static async open(folder: string, spares: SpareFiles | null = null): Promise<FolderSync> {
     return new FolderSync(folder, await open(folder, 'r'), spares);
   }
@@ -56,10 +56,10 @@ export class FolderSync {
 
   async #syncNow(): Promise<void> {
     if (this.#lastError?.syscall === 'fsync') throw this.#lastError;
-    const makeUsable = this.#spares?.beforeSync();
+    const markSparesUsable = this.#spares?.beforeSync();
     await syncOpenFile(this.#folder.fd, this.#path, 'fsync');
     this.#lastError = null;
-    makeUsable?.();
+    markSparesUsable?.();
   }
 
   async close(): Promise<void> {

@@ -116,9 +116,9 @@ export class IncomingMail {
     const buffered = this.#buffered;
     this.#buffered = [];
     await endOfTick();
-    const whole = Buffer.concat(this.#sealer.sealAll(header, buffered));
-    const writing = writeSynced(this.#path, whole, this.#folders.spares);
-    await (sideTask === null ? writing : awaitBoth(writing, sideTask(whole.length, whole)));
+    const sealedBytes = Buffer.concat(this.#sealer.sealAll(header, buffered));
+    const writing = writeSynced(this.#path, sealedBytes, this.#folders.spares);
+    await (sideTask === null ? writing : awaitBoth(writing, sideTask(sealedBytes.length, sealedBytes)));
   }
 
   async #finishLarge(

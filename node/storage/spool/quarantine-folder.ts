@@ -65,7 +65,7 @@ type QuarantineLayout = QuarantineDir & Pick<Layout, 'spoolReady'>;
 
 const DIGEST_CHARS = 12; // 48 bits distinguish the parts of a message.
 /** Followed by a number, this replaces the digest for an unreadable file, whose recipients are unknown. */
-const DAMAGED = '0'.repeat(DIGEST_CHARS - 1);
+const DAMAGED_DIGEST_PREFIX = '0'.repeat(DIGEST_CHARS - 1);
 const DAMAGED_PARTS_MAX = 9; // Per message. More than one takes a disk that fails repeatedly.
 const HOLD_ID = /^(?<spoolId>[A-Za-z0-9.-]+)\.[0-9a-f]{12}$/;
 const RELEASE_SUFFIX = '.release';
@@ -83,16 +83,17 @@ export function buildHoldId(spoolId: string, recipients: readonly string[]): str
   return `${spoolId}.${digest.slice(0, DIGEST_CHARS)}`;
 }
 
-/** An unused id for an unreadable file. */
-export function damagedHoldId(layout: QuarantineLayout, spoolId: string): string {
+/** Returns an unused id for an unreadable file. */
+export function allocateDamagedHoldId(layout: QuarantineLayout, spoolId: string): string {
   for (let part = 0; part <= DAMAGED_PARTS_MAX; part++) {
-    const holdId = `${spoolId}.${DAMAGED}${part}`;
+    const holdId = `${spoolId}.${DAMAGED_DIGEST_PREFIX}${part}`;
     if (!existsSync(quarantineFilePath(layout, holdId))) return holdId;
   }
   throw new Error(`${spoolId}: too many damaged parts are held`);
 }
 
-export const isDamaged = (holdId: string): boolean => holdId.slice(-DIGEST_CHARS, -1) === DAMAGED;
+export const isDamaged = (holdId: string): boolean =>
+  holdId.slice(-DIGEST_CHARS, -1) === DAMAGED_DIGEST_PREFIX;
 
 interface QuarantineEntry {
   readonly holdId: string;
@@ -177,7 +178,7 @@ export function deleteQuarantineEntry(layout: QuarantineLayout, holdId: string):
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false; // Released at this very moment.
     throw error;
   }
-  remove(layout, holdId);
+  removeEntryFiles(layout, holdId);
   return true;
 }
 
@@ -218,11 +219,11 @@ export function removeStaleQuarantineEntries(
   for (const { holdId, spoolId: entrySpoolId } of scanFolder(layout)) {
     if (entrySpoolId !== spoolId || currentHoldIds.has(holdId)) continue;
     if (readSidecar(layout, holdId)?.recipients.every((address) => attempted.has(address)))
-      remove(layout, holdId);
+      removeEntryFiles(layout, holdId);
   }
 }
 
-function remove(layout: QuarantineLayout, holdId: string): void {
+function removeEntryFiles(layout: QuarantineLayout, holdId: string): void {
   rmSync(quarantineFilePath(layout, holdId), { force: true });
   rmSync(sidecarPath(layout, holdId), { force: true });
   syncFolder(layout.spoolQuarantine);

@@ -35,12 +35,12 @@ const SPKI_PREFIX = Buffer.from('302a300506032b656e032100', 'hex'); // RFC 8410 
 
 export const BOX_OVERHEAD_BYTES = PUBLIC_KEY_BYTES + SALT_BYTES + TAG_BYTES;
 
-function x25519PublicKey(raw: Uint8Array): KeyObject {
+function importX25519PublicKey(raw: Uint8Array): KeyObject {
   return createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: 'der', type: 'spki' });
 }
 
 /** The raw 32 bytes of an X25519 public key. */
-export function rawPublicKey(key: KeyObject): Buffer {
+export function exportRawPublicKey(key: KeyObject): Buffer {
   const publicKey = key.type === 'private' ? createPublicKey(key) : key;
   return publicKey.export({ format: 'der', type: 'spki' }).subarray(SPKI_PREFIX.length);
 }
@@ -50,11 +50,11 @@ export function newBoxKey(): { privateKey: Buffer; publicKey: Buffer } {
   const pair = generateKeyPairSync('x25519');
   return {
     privateKey: pair.privateKey.export({ format: 'der', type: 'pkcs8' }),
-    publicKey: rawPublicKey(pair.publicKey),
+    publicKey: exportRawPublicKey(pair.publicKey),
   };
 }
 
-export function boxPrivateKey(pkcs8: Uint8Array): KeyObject {
+export function importBoxPrivateKey(pkcs8: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
 }
 
@@ -62,7 +62,7 @@ interface Agreement {
   readonly recipient: Buffer;
   readonly ephemeral: Buffer;
   readonly shared: Buffer;
-  boxes: number;
+  boxCount: number;
 }
 
 let agreement: Agreement | null = null;
@@ -73,13 +73,13 @@ function discard(current: Agreement): void {
 }
 
 function getAgreement(recipient: Uint8Array): Agreement {
-  if (agreement?.recipient.equals(recipient) && agreement.boxes < SHARED_BOXES_MAX) return agreement;
+  if (agreement?.recipient.equals(recipient) && agreement.boxCount < SHARED_BOXES_MAX) return agreement;
   const pair = generateKeyPairSync('x25519');
   const current: Agreement = {
     recipient: Buffer.from(recipient),
-    ephemeral: rawPublicKey(pair.publicKey),
-    shared: diffieHellman({ privateKey: pair.privateKey, publicKey: x25519PublicKey(recipient) }),
-    boxes: 0,
+    ephemeral: exportRawPublicKey(pair.publicKey),
+    shared: diffieHellman({ privateKey: pair.privateKey, publicKey: importX25519PublicKey(recipient) }),
+    boxCount: 0,
   };
   if (agreement !== null) discard(agreement);
   agreement = current;
@@ -99,7 +99,7 @@ function deriveKeyAndNonce(
 
 export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Array): Buffer {
   const current = getAgreement(recipientPublicKey);
-  current.boxes += 1;
+  current.boxCount += 1;
   const prefix = Buffer.concat([current.ephemeral, pooledRandomBytes(SALT_BYTES)]);
   const [key, nonce] = deriveKeyAndNonce(current.shared, prefix, recipientPublicKey);
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
@@ -115,7 +115,7 @@ interface Opener {
 const openers = new WeakMap<KeyObject, Opener>();
 
 function getOpener(privateKey: KeyObject): Opener {
-  const opener = openers.get(privateKey) ?? { publicKey: rawPublicKey(privateKey), secrets: new Map() };
+  const opener = openers.get(privateKey) ?? { publicKey: exportRawPublicKey(privateKey), secrets: new Map() };
   openers.set(privateKey, opener);
   return opener;
 }
@@ -123,7 +123,7 @@ function getOpener(privateKey: KeyObject): Opener {
 function getSharedSecret(ephemeral: string, privateKey: KeyObject, { secrets }: Opener): Buffer {
   const cached = secrets.get(ephemeral);
   if (cached) return cached;
-  const publicKey = x25519PublicKey(Buffer.from(ephemeral, 'latin1'));
+  const publicKey = importX25519PublicKey(Buffer.from(ephemeral, 'latin1'));
   const shared = diffieHellman({ privateKey, publicKey });
   secrets.set(ephemeral, shared);
   for (const [oldest, secret] of secrets) {
@@ -162,8 +162,8 @@ export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   const prefix = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
   const [key, nonce] = deriveKeyAndNonce(shared, prefix, recipient);
-  const split = box.length - TAG_BYTES;
+  const tagOffset = box.length - TAG_BYTES;
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
-  decipher.setAuthTag(box.subarray(split));
-  return Buffer.concat([decipher.update(box.subarray(prefix.length, split)), decipher.final()]);
+  decipher.setAuthTag(box.subarray(tagOffset));
+  return Buffer.concat([decipher.update(box.subarray(prefix.length, tagOffset)), decipher.final()]);
 }

@@ -20,8 +20,12 @@ export const CHUNK_BYTES = 64 * 1024; // Tags add 0.03% at this size, and range 
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const SPACE = 0x20;
+/** The magic and the u16 length of the sealed key. */
+const FILE_HEAD_BYTES = 6;
+/** The u32 length that precedes the header's JSON. */
+const LENGTH_BYTES = 4;
 /** The offset of the first chunk in a file from `Sealer`, after the magic, length and sealed key. */
-const PREAMBLE_BYTES = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
+const PREAMBLE_BYTES = FILE_HEAD_BYTES + BOX_OVERHEAD_BYTES + KEY_BYTES;
 /** Small files are padded to a multiple of this, so that one can overwrite another without changing its size (spare-files.ts). */
 export const FILE_STEP_BYTES = 4096;
 
@@ -68,7 +72,7 @@ export class Sealer {
 
   begin(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
-    const length = Buffer.alloc(4);
+    const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32BE(json.length);
     return [...this.#preamble(), ...this.push(length), ...this.push(json)];
   }
@@ -77,9 +81,11 @@ export class Sealer {
   sealAll(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const messageBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const prefix = Buffer.allocUnsafe(paddedBytes(4 + json.length + messageBytes) - messageBytes).fill(SPACE);
-    prefix.writeUInt32BE(prefix.length - 4);
-    json.copy(prefix, 4);
+    const prefix = Buffer.allocUnsafe(
+      paddedBytes(LENGTH_BYTES + json.length + messageBytes) - messageBytes,
+    ).fill(SPACE);
+    prefix.writeUInt32BE(prefix.length - LENGTH_BYTES);
+    json.copy(prefix, LENGTH_BYTES);
     const out = [...this.#preamble(), ...this.push(prefix)];
     for (const piece of pieces) out.push(...this.push(piece));
     out.push(...this.end());
@@ -91,7 +97,7 @@ export class Sealer {
    * Returns the file offset for the output of the first `push`.
    */
   beginWithoutHeader(headerBytesMax: number): number {
-    this.#reservedHeaderChunks = Math.ceil((4 + headerBytesMax) / CHUNK_BYTES);
+    this.#reservedHeaderChunks = Math.ceil((LENGTH_BYTES + headerBytesMax) / CHUNK_BYTES);
     this.#index = this.#reservedHeaderChunks;
     return PREAMBLE_BYTES + this.#reservedHeaderChunks * (CHUNK_BYTES + TAG_BYTES);
   }
@@ -100,9 +106,9 @@ export class Sealer {
   sealHeader(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#reservedHeaderChunks * CHUNK_BYTES, SPACE);
-    if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} bytes`);
-    plain.writeUInt32BE(plain.length - 4);
-    json.copy(plain, 4);
+    if (json.length > plain.length - LENGTH_BYTES) throw new RangeError(`header of ${json.length} bytes`);
+    plain.writeUInt32BE(plain.length - LENGTH_BYTES);
+    json.copy(plain, LENGTH_BYTES);
     const out = this.#preamble();
     this.#index = 0;
     for (let offset = 0; offset < plain.length; offset += CHUNK_BYTES) {
@@ -114,9 +120,9 @@ export class Sealer {
 
   #preamble(): Buffer[] {
     const sealedKey = sealToPublicKey(this.#recipient, this.#key);
-    const head = Buffer.alloc(6);
+    const head = Buffer.alloc(FILE_HEAD_BYTES);
     MAGIC.copy(head);
-    head.writeUInt16BE(sealedKey.length, 4);
+    head.writeUInt16BE(sealedKey.length, MAGIC.length);
     return [head, sealedKey];
   }
 
@@ -185,13 +191,15 @@ function readSealedKey(path: string): { fd: number; sealedKey: Buffer } {
   const fd = openSync(path, 'r');
   const prefix = Buffer.allocUnsafe(PREAMBLE_BYTES); // One read suffices for a sealed key of the usual size.
   const prefixBytes = readSync(fd, prefix, 0, PREAMBLE_BYTES, 0);
-  if (prefixBytes < 6 || !prefix.subarray(0, 4).equals(MAGIC)) {
+  if (prefixBytes < FILE_HEAD_BYTES || !prefix.subarray(0, MAGIC.length).equals(MAGIC)) {
     closeSync(fd);
     throw new SealedFileError('not a sealed file');
   }
-  if (6 + prefix.readUInt16BE(4) === prefixBytes) return { fd, sealedKey: prefix.subarray(6, prefixBytes) };
-  const sealedKey = Buffer.alloc(prefix.readUInt16BE(4));
-  if (readSync(fd, sealedKey, 0, sealedKey.length, 6) !== sealedKey.length) {
+  const keyBytes = prefix.readUInt16BE(MAGIC.length);
+  if (FILE_HEAD_BYTES + keyBytes === prefixBytes)
+    return { fd, sealedKey: prefix.subarray(FILE_HEAD_BYTES, prefixBytes) };
+  const sealedKey = Buffer.alloc(keyBytes);
+  if (readSync(fd, sealedKey, 0, sealedKey.length, FILE_HEAD_BYTES) !== sealedKey.length) {
     closeSync(fd);
     throw new SealedFileError('sealed file is truncated');
   }
@@ -210,11 +218,11 @@ export async function openSealedFile<H>(
     closeSync(fd);
   };
   try {
-    reader = new ChunkReader(fd, 6 + sealedKey.length, await unsealKey(sealedKey));
-    const headerLength = reader.range(0, 4).readUInt32BE(0);
-    if (headerLength > reader.plainBytes - 4) throw new SealedFileError('header longer than file');
-    const header = JSON.parse(reader.range(4, 4 + headerLength).toString('utf8')) as H;
-    return { header, octets: messageOctets(reader, 4 + headerLength), close };
+    reader = new ChunkReader(fd, FILE_HEAD_BYTES + sealedKey.length, await unsealKey(sealedKey));
+    const headerLength = reader.range(0, LENGTH_BYTES).readUInt32BE(0);
+    if (headerLength > reader.plainBytes - LENGTH_BYTES) throw new SealedFileError('header longer than file');
+    const header = JSON.parse(reader.range(LENGTH_BYTES, LENGTH_BYTES + headerLength).toString('utf8')) as H;
+    return { header, octets: messageOctets(reader, LENGTH_BYTES + headerLength), close };
   } catch (error) {
     close();
     throw error;
@@ -263,7 +271,7 @@ class ChunkReader {
     this.#chunkCount = Math.max(1, Math.ceil(this.#sealedBytes / (CHUNK_BYTES + TAG_BYTES)));
     this.plainBytes = this.#sealedBytes - this.#chunkCount * TAG_BYTES;
     const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * (CHUNK_BYTES + TAG_BYTES);
-    if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES)
+    if (this.plainBytes < LENGTH_BYTES || lastChunkBytes < TAG_BYTES)
       throw new SealedFileError('sealed file is truncated');
     this.#chunk(this.#chunkCount - 1); // Detects truncation before anything is read.
   }
@@ -286,15 +294,15 @@ class ChunkReader {
     if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + offset) !== sealed.length) {
       throw new SealedFileError('sealed file is truncated');
     }
-    const split = sealed.length - TAG_BYTES;
+    const tagOffset = sealed.length - TAG_BYTES;
     const decipher = createDecipheriv(
       'aes-256-gcm',
       this.#key,
       chunkNonce(index, index === this.#chunkCount - 1),
       { authTagLength: TAG_BYTES }, // Otherwise Node accepts a tag truncated to four bytes.
     );
-    decipher.setAuthTag(sealed.subarray(split));
-    const plain = decipher.update(sealed.subarray(0, split));
+    decipher.setAuthTag(sealed.subarray(tagOffset));
+    const plain = decipher.update(sealed.subarray(0, tagOffset));
     try {
       decipher.final();
     } catch {

@@ -35,29 +35,31 @@ const finalizer = new FinalizationRegistry<number>((fd) => closeSync(fd));
 /** `folder` is created when the first large scratch needs it. */
 export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTES_MAX): SealedScratch {
   let chunks: Uint8Array[] = [];
-  let last: Buffer | null = null;
-  let lastBytes = 0;
+  let lastChunk: Buffer | null = null;
+  let lastChunkBytes = 0;
   let sizeBytes = 0;
   let file: ScratchFile | null = null;
-  /** Moves the last chunk to the others. In a file, its buffer is free again. */
+  /** Appends the current chunk to the list or the file. With a file, the chunk's buffer is reused. */
   function flushLastChunk(): void {
-    if (last === null) return;
-    chunks.push(lastBytes === CHUNK_BYTES ? last : Buffer.from(last.subarray(0, lastBytes)));
-    lastBytes = 0;
+    if (lastChunk === null) return;
+    chunks.push(
+      lastChunkBytes === CHUNK_BYTES ? lastChunk : Buffer.from(lastChunk.subarray(0, lastChunkBytes)),
+    );
+    lastChunkBytes = 0;
     if (sizeBytes > memoryBytesMax) file ??= new ScratchFile(folder);
     if (file) for (const chunk of chunks.splice(0)) file.append(chunk);
-    else last = null;
+    else lastChunk = null;
   }
   return {
     write(piece) {
       for (let offset = 0; offset < piece.length; ) {
-        const part = piece.subarray(offset, offset + CHUNK_BYTES - lastBytes);
-        last ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
-        last.set(part, lastBytes);
+        const part = piece.subarray(offset, offset + CHUNK_BYTES - lastChunkBytes);
+        lastChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+        lastChunk.set(part, lastChunkBytes);
         offset += part.length;
-        lastBytes += part.length;
+        lastChunkBytes += part.length;
         sizeBytes += part.length;
-        if (lastBytes === CHUNK_BYTES) flushLastChunk();
+        if (lastChunkBytes === CHUNK_BYTES) flushLastChunk();
       }
     },
     octets() {
@@ -68,7 +70,7 @@ export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTE
     close() {
       for (const chunk of chunks) freeChunk(chunk);
       chunks = [];
-      last = null;
+      lastChunk = null;
       file?.close();
       file = null;
     },

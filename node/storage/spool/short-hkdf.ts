@@ -9,8 +9,8 @@ import { hash } from 'node:crypto';
 const BLOCK_BYTES = 64; // The block size of SHA-256.
 const HASH_BYTES = 32;
 const TEXT_BYTES_MAX = 128;
-const INNER = 0x36;
-const OUTER = 0x5c; // RFC 2104 §2
+const INNER_PAD = 0x36;
+const OUTER_PAD = 0x5c; // RFC 2104 §2
 
 /** Zeroed after each use. */
 const scratch = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
@@ -28,7 +28,8 @@ function hashWithPad(key: string, pad: number, text: string): string {
 }
 
 /** `key` must be at most one block. */
-const hmac = (key: string, text: string): string => hashWithPad(key, OUTER, hashWithPad(key, INNER, text));
+const hmac = (key: string, text: string): string =>
+  hashWithPad(key, OUTER_PAD, hashWithPad(key, INNER_PAD, text));
 
 const toBinaryString = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
 

@@ -34,7 +34,7 @@ import { FILE_STEP_BYTES } from './sealed-file.ts';
 const SPARE_BYTES_MAX = 128 * 1024; // Covers most messages. With SPARES_MAX files that is at most 128 MB, usually about 16 MB.
 const SPARES_MAX = 1024; // Enough for a few seconds in which more arrives than leaves.
 const IDLE_MS = 60_000;
-const LIST_BELOW = 16; // Listing the folder costs about 30 µs, so it is not done on every sync.
+const RELIST_THRESHOLD = 16; // Listing the folder costs about 30 µs, so it is not done on every sync.
 const FULL_RECHECK_MS = 250; // Listing a full folder costs a fifth as much as a message, so it is rate-limited.
 
 /** `<steps>-<serial>`, so that the name shows the size. Later runs never reuse a serial. */
@@ -56,13 +56,13 @@ export function createFileRecycler(folder: string): FileRecycler {
   let serial = 0;
   let freeSlots = SPARES_MAX;
   let listedAtMs = Number.NEGATIVE_INFINITY;
-  let idle = new Set<string>();
+  let idleNames = new Set<string>();
 
   /** Deletes the spares that went unused for a whole interval. */
   const timer = setInterval(() => {
     const names = readdirSync(folder);
-    for (const name of names) if (idle.has(name)) rmSync(join(folder, name), { force: true });
-    idle = new Set(names);
+    for (const name of names) if (idleNames.has(name)) rmSync(join(folder, name), { force: true });
+    idleNames = new Set(names);
     freeSlots = SPARES_MAX - names.length;
   }, IDLE_MS);
   timer.unref();
@@ -114,7 +114,7 @@ export class SpareFiles {
 
   /** Call before syncing the folder that spares come from, and call the result once that sync has succeeded. */
   beforeSync(): (() => void) | null {
-    if (this.#count >= LIST_BELOW) return null;
+    if (this.#count >= RELIST_THRESHOLD) return null;
     let names: string[];
     try {
       names = readdirSync(this.#folder);

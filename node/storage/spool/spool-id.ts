@@ -36,11 +36,11 @@ export function isSpoolId(text: string): boolean {
 /** The gateway's own notifications of one kind share an id, such as `gw-1.0.pdf-code`. Also matches ids derived from it. */
 export const isSharedNoticeId = (id: string): boolean => /^[^.]+\.0\.(?!cloud-test-)[a-z]/.test(id);
 
-/** The same for alerts and other notifications to the gateway's administrators. */
+/** Matches the shared id of alerts and other notifications to administrators, `<node>.0.endings`. */
 export const isInternalNoticeId = (id: string): boolean => /^[^.]+\.0\.endings\b/.test(id);
 
 /** The spool id that a cluster gives to an invitation or receipt has no time, and no trace of its own. */
-export const isSystemMailId = (id: string): boolean => spooledAtMs(id) === 0;
+export const isSystemMailId = (id: string): boolean => parseSpoolIdTime(id) === 0;
 
 /** A spooled message's ID in queue listings. The bare spool id would also match the copies that are queued for other recipients. */
 export const unprocessedQueueId = (spoolId: string): string => `${spoolId}.spool`;
@@ -64,7 +64,7 @@ export function extractSpoolId(name: string): string | null {
 export const toSpoolId = (queueId: string): string => extractSpoolId(queueId) ?? queueId;
 
 /** When the message began to arrive, or null for an invalid id. */
-export function spooledAtMs(spoolId: string): number | null {
+export function parseSpoolIdTime(spoolId: string): number | null {
   if (!SPOOL_ID.test(spoolId)) return null;
   const time = spoolId.slice(-TIME_CHARS - RANDOM_CHARS, -RANDOM_CHARS);
   return [...time].reduce((ms, char) => ms * 32 + CROCKFORD.indexOf(char), 0);

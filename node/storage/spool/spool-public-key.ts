@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const NOTICE_AFTER_MS = 10_000; // `keys` normally writes it sooner.
+const WARN_AFTER_MS = 10_000; // `keys` normally writes it sooner.
 const RETRY_MS = 50;
 const POLL_MS = 1000;
 const KEY_BYTES = 32;
@@ -16,10 +16,13 @@ const KEY_BYTES = 32;
 export type SpoolPublicKey = () => Uint8Array;
 
 export async function waitForSpoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
-  const notice = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), NOTICE_AFTER_MS);
+  const warningTimer = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), WARN_AFTER_MS);
   let key = readKey(path);
-  for (; key === null; key = readKey(path)) await sleep(RETRY_MS);
-  clearTimeout(notice);
+  while (key === null) {
+    await sleep(RETRY_MS);
+    key = readKey(path);
+  }
+  clearTimeout(warningTimer);
   let current = key;
   let readAtMs = performance.now();
   return () => {

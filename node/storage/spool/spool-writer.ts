@@ -20,7 +20,7 @@ import { SpareFiles } from './spare-files.ts';
 import type { SpoolPublicKey } from './spool-public-key.ts';
 
 const FREE_CHECK_MS = 500; // At 100 MB/s, less than freeBytesMin is written between two checks.
-const FULL_CODES = ['ENOSPC', 'EDQUOT', 'EFBIG'];
+const DISK_FULL_CODES = ['ENOSPC', 'EDQUOT', 'EFBIG'];
 
 export type SpoolState = 'ready' | 'full' | 'broken';
 
@@ -100,7 +100,7 @@ export class SpoolWriter {
   }
 
   #classify(error: NodeJS.ErrnoException): SpoolError {
-    if (FULL_CODES.includes(error.code ?? '')) {
+    if (DISK_FULL_CODES.includes(error.code ?? '')) {
       this.#freeCheckedMs = Number.NEGATIVE_INFINITY;
       return new SpoolError('spool-full', error.message);
     }

@@ -42,12 +42,13 @@ async function expireLines(
   { beforeMs, waiting }: TraceExpiry,
 ): Promise<number> {
   let oldestMs = Number.POSITIVE_INFINITY;
-  /** A crash may have cut off the time of a line. */
+  const mentionsPendingMessage = (line: string): boolean =>
+    [...line.matchAll(MESSAGE_ID_PATTERN)].some(([, id = '']) => waiting.has(id));
+  /** `defaultMs` is used if a crash has cut off the line's timestamp. */
   function hasExpired(line: string, defaultMs: number): boolean {
     if (isBlank(line)) return false;
     const atMs = Number(TIME_PATTERN.exec(line)?.[1] ?? defaultMs);
-    if (atMs < beforeMs && ![...line.matchAll(MESSAGE_ID_PATTERN)].some(([, id = '']) => waiting.has(id)))
-      return true;
+    if (atMs < beforeMs && !mentionsPendingMessage(line)) return true;
     oldestMs = Math.min(oldestMs, atMs);
     return false;
   }

@@ -2,7 +2,7 @@
  * A LevelDB database that follows the trace journals and outlasts them, so it cannot be rebuilt.
  *
  * LevelDB keeps deleted data in its tables, its manifest and its log of compactions, so only a new database is free of
- * it. A rewrite copies one moment of the database, including its checkpoints; the copy then catches up from the journals.
+ * it. A rewrite copies a snapshot of the database, including its checkpoints; the copy then catches up from the journals.
  */
 import {
   existsSync,
@@ -25,7 +25,7 @@ import type { TraceExpiry } from './expiry.ts';
 
 /** The time of the oldest deleted record that the files may still contain. Earlier releases did not record it. */
 const OLDEST_DELETED = 'oldest-deleted';
-const NONE = String(Number.MAX_SAFE_INTEGER);
+const NOTHING_DELETED = String(Number.MAX_SAFE_INTEGER);
 const AS_TEXT = { valueEncoding: 'utf8' };
 const COPY_BATCH_SIZE = 1000;
 const MEGABYTE = 1024 * 1024;
@@ -44,7 +44,7 @@ export interface HistoryDatabase<Value> {
   /** Whether a rewrite is due, to remove deleted records from the files. Rejects if there is no room for it. */
   needsRewrite(expiry: TraceExpiry): Promise<boolean>;
   /** Aborted by `close`. Long work must check it. */
-  readonly closing: AbortSignal;
+  readonly closeSignal: AbortSignal;
   close(): Promise<void>;
 }
 
@@ -66,7 +66,7 @@ export async function openHistoryDatabase<Value>(
   const folder = isLink ? resolve(dirname(location), readlinkSync(location)) : location;
   const copyFolder = `${folder}.new`;
   const oldFolder = `${folder}.tmp`;
-  const closing = new AbortController();
+  const closeController = new AbortController();
   const activeCalls = new Set<Promise<unknown>>();
   let switching: Promise<void> | null = null;
 
@@ -75,12 +75,12 @@ export async function openHistoryDatabase<Value>(
     mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     const opened: Store = new ClassicLevel(path, options);
     await opened.open();
-    if (isNew) await opened.put(OLDEST_DELETED, NONE, AS_TEXT);
+    if (isNew) await opened.put(OLDEST_DELETED, NOTHING_DELETED, AS_TEXT);
     return opened;
   }
 
   /** Also completes a switch that a crash interrupted. */
-  function settleFolders(): void {
+  function cleanUpFolders(): void {
     if (existsSync(oldFolder) && !existsSync(folder)) {
       renameSync(copyFolder, folder);
       syncFolder(dirname(folder));
@@ -88,7 +88,7 @@ export async function openHistoryDatabase<Value>(
     for (const path of [oldFolder, copyFolder]) rmSync(path, { recursive: true, force: true });
   }
 
-  settleFolders();
+  cleanUpFolders();
   let store = await open(folder);
 
   async function use<T>(work: (store: Store) => Promise<T>): Promise<T> {
@@ -101,12 +101,12 @@ export async function openHistoryDatabase<Value>(
   async function writeCopy(edit: EditRows<Value>): Promise<void> {
     const copy = await open(copyFolder);
     try {
-      await copyRows(store, copy, edit, closing.signal).finally(() => copy.close());
+      await copyRows(store, copy, edit, closeController.signal).finally(() => copy.close());
       for (const name of readdirSync(copyFolder))
         await withFileForEdit(join(copyFolder, name), (file) => file.datasync());
       syncFolder(copyFolder);
     } catch (error) {
-      settleFolders();
+      cleanUpFolders();
       throw error;
     }
   }
@@ -116,7 +116,7 @@ export async function openHistoryDatabase<Value>(
     await store.close();
     try {
       renameSync(folder, oldFolder);
-      settleFolders();
+      cleanUpFolders();
     } finally {
       if (existsSync(folder)) store = await open(folder); // An empty one would displace both at the next start.
     }
@@ -124,12 +124,12 @@ export async function openHistoryDatabase<Value>(
 
   return {
     use,
-    closing: closing.signal,
+    closeSignal: closeController.signal,
     async rewrite(edit) {
-      closing.signal.throwIfAborted();
-      settleFolders();
+      closeController.signal.throwIfAborted();
+      cleanUpFolders();
       await use(() => writeCopy(edit(store)));
-      closing.signal.throwIfAborted();
+      closeController.signal.throwIfAborted();
       const switched = switchToCopy();
       switching = switched
         .catch(() => {})
@@ -149,7 +149,7 @@ export async function openHistoryDatabase<Value>(
       throw new Error(`rewriting ${folder} needs ${Math.ceil(neededBytes / MEGABYTE)} MB of free space`);
     },
     async close() {
-      closing.abort();
+      closeController.abort();
       await switching;
       await Promise.allSettled(activeCalls);
       await store.close();

@@ -95,12 +95,12 @@ export function* readNewLinesInLockstep<Name extends string>(
   }));
   try {
     for (;;) {
-      const step = tails.flatMap(({ journal, pieces }) => {
+      const round = tails.flatMap(({ journal, pieces }) => {
         const { done, value } = pieces.next();
         return done ? [] : [{ ...value, journal }];
       });
-      if (step.length === 0) return;
-      yield step;
+      if (round.length === 0) return;
+      yield round;
     }
   } finally {
     for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
@@ -112,9 +112,9 @@ function* readLines({ fd, inode }: OpenFile, start: number): Generator<TailChunk
   let rest: Buffer = Buffer.alloc(0);
   let restOffset = start;
   for (;;) {
-    const read = readSync(fd, buffer, 0, READ_BYTES, restOffset + rest.length);
-    if (read === 0) return;
-    const bytes = Buffer.concat([rest, buffer.subarray(0, read)]);
+    const bytesRead = readSync(fd, buffer, 0, READ_BYTES, restOffset + rest.length);
+    if (bytesRead === 0) return;
+    const bytes = Buffer.concat([rest, buffer.subarray(0, bytesRead)]);
     let end = 0;
     for (let next = endOfLines(bytes, end); next > end; next = endOfLines(bytes, end)) {
       const lines = bytes.toString('utf8', end, next - 1).split('\n');

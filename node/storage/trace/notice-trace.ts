@@ -49,8 +49,8 @@ export const isNoticeTraceId = (id: string): boolean => id.startsWith(ID_PREFIX)
 const TRACEABLE_ID = new RegExp(`^<[0-9a-f]{32}\\.(${NOTICE_PURPOSES.join('|')})\\.([^@]+)@`);
 
 /** Extends a notice's Message-ID, so that any gateway can tell from a later server's bounce which message it affects. */
-export const traceableMessageId = (messageId: string, purpose: NoticePurpose, message: string): string =>
-  messageId.replace('@', `.${purpose}.${message}@`);
+export const traceableMessageId = (messageId: string, purpose: NoticePurpose, spoolId: string): string =>
+  messageId.replace('@', `.${purpose}.${spoolId}@`);
 
 /** Null for any other Message-ID. Only those who have seen a message's spool id can forge one for it. */
 export function parseNoticeMessageId(messageId: string): Pick<TracedNotice, 'purpose' | 'message'> | null {

@@ -24,7 +24,7 @@ export async function scrubJournals(
   for (const folder of [trace, ...listNames(traceCopies).map((owner) => join(traceCopies, owner))]) {
     // A rotation during one pass can hide a file, which the second finds.
     for (let pass = 0; pass < 2; pass++)
-      for (const name of listNames(folder).filter((item) => item.endsWith('.jsonl')))
+      for (const name of listNames(folder).filter((fileName) => fileName.endsWith('.jsonl')))
         await withFileForEdit(join(folder, name), async (file) => {
           const { ino, size } = await file.stat();
           const start = offsets[ino] ?? from[ino] ?? 0;

@@ -20,7 +20,7 @@ export interface WebmailCopyTrace {
 
 /** Traces of earlier versions have only `item` and `address`. */
 export interface OnlineCopy extends Partial<WebmailCopyTrace> {
-  /** Its name on the webmail servers. */
+  /** The message's item id on the webmail servers. */
   readonly item: string;
   /** The owner of the mailbox. */
   readonly address: string;

@@ -69,7 +69,7 @@ async function assertHolds(folder: string, promised: readonly Acknowledged[]): P
   const log = await openLog(folder);
   try {
     assert.equal(log.status().reason, '');
-    const { damage } = await log.scrub({ unhurried: false });
+    const { damage } = await log.scrub({ throttled: false });
     assert.equal(damage, null);
     const ids = (await all(log.read(1n))).map((e) => e.id);
     for (const { position, id } of promised) assert.equal(ids[Number(position) - 1], id, `event ${position}`);

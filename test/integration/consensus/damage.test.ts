@@ -56,7 +56,7 @@ async function examine(folder: string, original: Original): Promise<{ found: str
   try {
     const atOpen = log.status().reason || log.notices.join();
     await assertServedAsItWas(log, original);
-    const { damage, repaired } = await log.scrub({ unhurried: false });
+    const { damage, repaired } = await log.scrub({ throttled: false });
     const found = atOpen || repaired || damage?.reason || '';
     if (damage) {
       assert.equal(log.status().writable, false);
@@ -156,7 +156,7 @@ describe('a flipped byte', () => {
         await withFlip(good, table, offset, async (folder) => {
           const log = await openLog(folder, { checkedBytesMax: 0 });
           if (log.status().reason === '') silent += 1;
-          const { reason } = (await log.scrub({ unhurried: false })).damage!;
+          const { reason } = (await log.scrub({ throttled: false })).damage!;
           assert.match(reason, /LevelDB file \d+\.ldb: block/);
           assert.equal(log.status().writable, false);
           await log.close();

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { type SignRequest, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { alternate, type BenchRow, inRounds, median, type Round, rowOf } from './bench-row.ts';
@@ -57,7 +57,7 @@ function kernelOf({ keyPem, certificate }: Identity): () => Promise<number> {
       chunks: () => [CONTENT, signature],
     };
     let size = 0;
-    for (const piece of envelop(content, { recipients, algorithm: 'aes-256-cbc' }).chunks())
+    for (const piece of createEnvelope(content, { recipients, algorithm: 'aes-256-cbc' }).chunks())
       size += piece.length;
     return size;
   };

@@ -42,7 +42,7 @@ function ruleSet() {
   }));
   const read = parseRuleSet({ version: 1, rules });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems[0]));
-  return compileRuleSet(read.book);
+  return compileRuleSet(read.ruleSet);
 }
 
 const MAIL: MailFacts = {

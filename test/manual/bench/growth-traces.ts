@@ -21,7 +21,7 @@ export async function bench(): Promise<BenchRow[]> {
   const traffic = { from: SENDER, to: [PARTNER], mail: textMessage(SENDER, [PARTNER]), mails: MAILS };
   const mail: Costs = new Map();
   const search: Costs = new Map();
-  const timing = { startMs: Date.now() - Math.max(...DAYS) * DAY_MS, everyMs: DAY_MS / MAILS_A_DAY };
+  const timing = { startMs: Date.now() - Math.max(...DAYS) * DAY_MS, minIntervalMs: DAY_MS / MAILS_A_DAY };
   let known = 0;
   await carry(stand, traffic);
   for (const days of DAYS) {

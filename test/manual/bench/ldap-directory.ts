@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
@@ -15,9 +15,9 @@ export async function ldapDirectory(settings: object, rewrite = (search: Directo
     changeDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
     searchDirectory: (search: DirectorySearch) =>
-      searchDirectory(rewrite(search), allowedRanges(['127.0.0.0/8'])),
+      searchDirectory(rewrite(search), parseAllowedRanges(['127.0.0.0/8'])),
   };
-  const directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
+  const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
   await directories.set({ settings: directorySchema.parse({ name: 'x', ...settings }) }, stage.by('cli'));
   return {
     models: stage.parts.models,

@@ -77,7 +77,7 @@ async function fill(folder: string, flat: string, events: number): Promise<void>
     await Promise.all(batches.map((batch) => log.append(batch, { expect: 'any' })));
   }
   const file = createWriteStream(flat);
-  for await (const piece of log.readPieces(1n)) {
+  for await (const piece of log.readChunks(1n)) {
     for (const event of piece) {
       const record = buildRecord(encodeCanonical(event), event.hash, event.signature);
       const length = Buffer.alloc(4);
@@ -96,7 +96,7 @@ async function replay(folder: string, events: number): Promise<number> {
   const log = await open(folder);
   const started = performance.now();
   let count = 0;
-  for await (const piece of log.readPieces(1n)) {
+  for await (const piece of log.readChunks(1n)) {
     for (const event of piece) {
       JSON.parse(Buffer.from(event.payload).toString('utf8'));
       count += 1;

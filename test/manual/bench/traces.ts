@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import pino from 'pino';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
-import { spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
@@ -23,10 +23,10 @@ const QUESTIONS = 140; // Ten of each kind.
 /** When the first message arrived, and the interval between messages. */
 interface Timing {
   readonly startMs: number;
-  readonly everyMs: number;
+  readonly minIntervalMs: number;
 }
 
-const TIMING: Timing = { startMs: Date.now() - MAILS * EVERY_MS, everyMs: EVERY_MS };
+const TIMING: Timing = { startMs: Date.now() - MAILS * EVERY_MS, minIntervalMs: EVERY_MS };
 
 const idOfMail = (n: number): string => `bench.1.01${String(n).padStart(24, '0')}`;
 const userAddress = (n: number): string => `person-${(n * 7919) % USER_COUNT}@example.org`;
@@ -38,10 +38,10 @@ const messageId = (n: number): string => `${n.toString(36)}.${(n * 31) % 9973}@m
 
 function recordsOf(
   n: number,
-  { startMs, everyMs }: Timing,
+  { startMs, minIntervalMs }: Timing,
 ): Record<'receive' | 'protect' | 'send', object | null> {
   const spoolId = idOfMail(n);
-  const atMs = startMs + n * everyMs;
+  const atMs = startMs + n * minIntervalMs;
   const sender = userAddress(n);
   const recipient = partner(n);
   const isQuarantined = n % QUARANTINE_EVERY === 0;
@@ -117,9 +117,9 @@ export async function appendTraces(
 }
 
 /** Cycles through typical queries, each for different messages. */
-export function question(n: number, mails: number, { startMs, everyMs }: Timing): Partial<TraceSearch> {
+export function question(n: number, mails: number, { startMs, minIntervalMs }: Timing): Partial<TraceSearch> {
   const mail = (n * 7_368_787) % mails;
-  const atMs = startMs + mail * everyMs;
+  const atMs = startMs + mail * minIntervalMs;
   const kinds: Partial<TraceSearch>[] = [
     {},
     { search: partner(mail) },
@@ -145,7 +145,7 @@ async function p95(index: TraceIndex, round: number): Promise<number> {
     const asked = question(round * QUESTIONS + n, MAILS, TIMING);
     const from = performance.now();
     const { moments } = await index.find({ search: '', state: null, before: null, limit: 25, ...asked });
-    await index.parts(moments.map(spoolIdOfTimeKey));
+    await index.parts(moments.map(spoolIdFromTimeKey));
     times.push({ ms: performance.now() - from, asked });
   }
   times.sort((a, b) => a.ms - b.ms);

@@ -20,7 +20,7 @@ import { NO_FAULTS, type QuorumFaults, type RequestKind } from './quorum-faults.
 const NEXT_TURN: LogClock = {
   nowMs: () => Date.now(),
   elapsedMs: () => performance.now(),
-  after(delayMs, run) {
+  schedule(delayMs, run) {
     if (delayMs > 0) {
       const timer = setTimeout(run, delayMs).unref();
       return () => clearTimeout(timer);
@@ -77,7 +77,7 @@ export class FakeClient implements KeyValueQuorum {
     const checkExpiry = (): void => {
       store.expire(clock.elapsedMs());
       const lease = store.leases.get(id);
-      if (lease) clock.after(Math.max(1, lease.expiresMs - clock.elapsedMs()), checkExpiry);
+      if (lease) clock.schedule(Math.max(1, lease.expiresMs - clock.elapsedMs()), checkExpiry);
     };
     checkExpiry();
     return { id, ttlMs };
@@ -119,7 +119,7 @@ export class FakeClient implements KeyValueQuorum {
     const deliverNext = (): void => {
       cancelDelivery = null;
       const piece = queue.shift();
-      if (queue.length > 0) cancelDelivery = clock.after(this.#faults.latencyMs(), deliverNext);
+      if (queue.length > 0) cancelDelivery = clock.schedule(this.#faults.latencyMs(), deliverNext);
       if (piece) on(piece.changes, piece.revision);
     };
     const offer = (entry: Revision): void => {
@@ -132,7 +132,7 @@ export class FakeClient implements KeyValueQuorum {
         if (changes.length > 0) queue.push({ changes, revision: entry.revision });
       }
       if (!cancelDelivery && queue.length > 0)
-        cancelDelivery = clock.after(this.#faults.latencyMs(), deliverNext);
+        cancelDelivery = clock.schedule(this.#faults.latencyMs(), deliverNext);
     };
     const unlisten = store.listen(offer);
     this.#watches.add(end);
@@ -179,7 +179,7 @@ export class FakeClient implements KeyValueQuorum {
     }
     if (fate === 'unclear-undone') throw new QuorumError('unclear', 'no answer in time');
     if (fate === 'unclear-late') {
-      this.#quorum.clock.after(this.#faults.lateMs(), () => attempt(run));
+      this.#quorum.clock.schedule(this.#faults.lateMs(), () => attempt(run));
       throw new QuorumError('unclear', 'no answer in time');
     }
     const response = run();
@@ -190,7 +190,7 @@ export class FakeClient implements KeyValueQuorum {
   }
 
   #pass(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#quorum.clock.after(delayMs, resolve));
+    return new Promise((resolve) => this.#quorum.clock.schedule(delayMs, resolve));
   }
 }
 

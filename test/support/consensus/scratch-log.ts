@@ -79,7 +79,7 @@ export function manualClock(): LogClock & { advance(ms: number): void } {
   return {
     nowMs: () => now,
     elapsedMs: () => now,
-    after(delayMs, run) {
+    schedule(delayMs, run) {
       const timer = { at: now + delayMs, run };
       timers.push(timer);
       return () => {

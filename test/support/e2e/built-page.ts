@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-const BUILD = `import { ensurePageBuilt } from './deploy/prepare.mjs'; ensurePageBuilt();`;
+const BUILD = `import { ensureAdminUiBuilt } from './deploy/prepare.mjs'; ensureAdminUiBuilt();`;
 
 /** Returns its folder. */
 export function builtPage(): string {

@@ -260,8 +260,8 @@ describe('the internal CA page', () => {
   });
 
   it('previews a move of keys into the HSM, and reports how many were moved', async (t) => {
-    const { plan } = web.services.residentKeys;
-    t.mock.method(web.services.residentKeys, 'plan', async (request: Parameters<typeof plan>[0]) => {
+    const { plan } = web.services.hsmKeys;
+    t.mock.method(web.services.hsmKeys, 'plan', async (request: Parameters<typeof plan>[0]) => {
       const [ready, other] = (await plan(request)).filter(({ problem }) => problem === null);
       return [ready, { ...other, problem: 'the token lacks CKM_ECDSA' }];
     });

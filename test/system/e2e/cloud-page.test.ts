@@ -135,7 +135,7 @@ describe('the cloud mail servers page', () => {
   });
 
   it('rotates a secret token and drops the old one later', async () => {
-    const { outgoing } = await stage.web.services.cloud.words({ name: 'office' });
+    const { outgoing } = await stage.web.services.cloud.getSecrets({ name: 'office' });
     await page.getByRole('button', { name: 'Show secrets' }).click();
     await page.getByText(outgoing).waitFor();
     await stage.shot('secret words');

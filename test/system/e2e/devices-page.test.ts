@@ -28,7 +28,7 @@ describe('the devices and relays page', () => {
     await web.admin.mutate('devices.newPassword', { name: 'scanner-3' });
     const activity = openDeviceActivity(deviceActivityPath(web.layout), web.deps.log);
     activity.recordSubmission('scanner-3', '10.0.0.9', 'password');
-    activity.refused({ peer: '10.0.0.17', device: null, why: 'old-tls', detail: '' });
+    activity.recordRejection({ peer: '10.0.0.17', device: null, why: 'old-tls', detail: '' });
     await eventually('no activity file', () => existsSync(deviceActivityPath(web.layout)));
     activity.close();
     await stage.signIn();

@@ -45,7 +45,7 @@ describe('the domain key discovery page', () => {
     stage = await pageStage();
     ({ page } = stage);
     const { admin, network } = stage.web;
-    network.askDns = async () => ({ kind: 'ok', validated: true, records: [Buffer.from(HTTPS_POINTER)] });
+    network.lookUpDns = async () => ({ kind: 'ok', validated: true, records: [Buffer.from(HTTPS_POINTER)] });
     network.exchange = async ({ url }) => ({
       kind: 'ok',
       status: 200,

@@ -66,7 +66,7 @@ describe('the search page', () => {
       assert.match(download.suggestedFilename(), /^alice@example\.org\.(cer|p7b|asc)$/);
       return savedOctets(download);
     };
-    const { certificates } = (await users.keys.ofAddress({ address: ALICE })) ?? assert.fail();
+    const { certificates } = (await users.keys.findByAddress({ address: ALICE })) ?? assert.fail();
     assert.deepEqual(await saved('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
     assert.ok(readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
     assert.match((await saved('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);

@@ -17,7 +17,7 @@ import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
-import { FORMS } from '../../../admin-ui/src/app/search-fields.ts';
+import { SEARCHABLE_FORMS } from '../../../admin-ui/src/app/search-fields.ts';
 import { translateRulePhrase } from '../../../admin-ui/src/pages/approvals/change-phrases.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
@@ -72,7 +72,7 @@ describe('the admin UI texts', () => {
     const keys = [...english.keys()];
     const isKnown = (label: string) => keys.some((key) => `${key}.`.startsWith(`${label}.`));
     assert.deepEqual(
-      FORMS.flatMap(({ labels }) => labels).filter((label) => !isKnown(label)),
+      SEARCHABLE_FORMS.flatMap(({ labels }) => labels).filter((label) => !isKnown(label)),
       [],
     );
   });

@@ -137,7 +137,7 @@ describe('the lists on the Users page', () => {
     const { searchDirectory, changeDirectory } = web.network;
     t.mock.method(web.network, 'searchDirectory', async (request: DirectorySearch) => ({
       ...(await searchDirectory(request)),
-      notAsked: ['dc2.example.org'],
+      skippedReferrals: ['dc2.example.org'],
     }));
     t.mock.method(web.network, 'changeDirectory', async (request: DirectoryChanges) => {
       await changeDirectory({

@@ -126,8 +126,8 @@ it('names the users that a bulk removal could not remove', async (t) => {
   await admin.mutate('people.enroll', { ...gone, name: 'Gone' });
   await open('/people');
   await page.getByLabel('Select all rows on this page').check();
-  const { withdraw } = stage.web.services.people;
-  t.mock.method(stage.web.services.people, 'withdraw', (...[request, by]: Parameters<typeof withdraw>) =>
+  const { withdraw } = stage.web.services.users;
+  t.mock.method(stage.web.services.users, 'withdraw', (...[request, by]: Parameters<typeof withdraw>) =>
     request.address === gone.address ? Promise.reject(refusal('unknown')) : withdraw(request, by),
   );
   await press('Remove');

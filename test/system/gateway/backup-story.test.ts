@@ -146,7 +146,7 @@ describe('a running gateway', () => {
     const { sizeBytes: _, position: __, ...end } = { ...runs[0]?.end } as Record<string, unknown>;
     assert.deepEqual(end, { outcome: 'tested', mails: 2, key: 'used' });
     assert.equal(new Date(nextAtMs ?? 0).toISOString().slice(11), '02:00:00.000Z');
-    assert.ok(!existsSync(gateway.layout.unpacked));
+    assert.ok(!existsSync(gateway.layout.unpackedBackup));
     const metrics = await (await fetch(`${gateway.webUrl}/metrics`)).text();
     const seconds = Math.floor((runs[0]?.begunAt ?? 0) / 1000);
     assert.ok(metrics.includes(`\nsealgate_backup_last_success_timestamp_seconds ${seconds}\n`));

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { pointerLine } from '#node/pki/discovery/locations.ts';
+import { formatPointerLine } from '#node/pki/discovery/locations.ts';
 import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
 import { type SubnetGateway, subnetGateway } from '#test/support/cluster/subnet-gateway.ts';
 import { type CapturedMail, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
@@ -53,7 +53,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
     folder = mkdtempSync(join(tmpdir(), 'sealgate-day-one-'));
     const network = subnet();
     network.attach(`${WORLD}/24`);
-    const zones = DOMAINS.map((zone) => ({ zone, signed: false, records: [pointerLine(zone)] }));
+    const zones = DOMAINS.map((zone) => ({ zone, signed: false, records: [formatPointerLine(zone)] }));
     [ca, resolver, mailboxes, internet] = await Promise.all([
       swisssignServer(WORLD),
       startResolver(zones, WORLD),

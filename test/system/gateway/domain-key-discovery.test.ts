@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { DiscoveryState } from '#node/admin/features/pki/discovery/discovery-service.ts';
-import { pointerLine } from '#node/pki/discovery/locations.ts';
+import { formatPointerLine } from '#node/pki/discovery/locations.ts';
 import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
@@ -39,7 +39,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
 
   const run = (gateway: Gateway, words: string) => cli('--config', gateway.settingsFile)(...words.split(' '));
   const change = (gateway: Gateway, words: string) => expectSuccess(run(gateway, `${words} --reason test`));
-  const announced = (zone: string) => ({ zone, signed: false, records: [pointerLine(zone)] });
+  const announced = (zone: string) => ({ zone, signed: false, records: [formatPointerLine(zone)] });
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-discovery-'));

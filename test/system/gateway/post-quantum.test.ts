@@ -8,7 +8,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
@@ -144,7 +144,7 @@ describe('mail with post-quantum keys', () => {
 
 function encryptedMail(to: string, certificate: X509Certificate, content: Buffer): string {
   const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const];
-  const cms = toBuffer(envelop(chunkedContent(content), { recipients, algorithm: 'aes-256-gcm' }));
+  const cms = toBuffer(createEnvelope(chunkedContent(content), { recipients, algorithm: 'aes-256-gcm' }));
   return (
     `From: ${bob}\r\nTo: ${to}\r\nSubject: quantum\r\nMIME-Version: 1.0\r\n` +
     `Content-Type: application/pkcs7-mime; smime-type=authEnveloped-data\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(cms)}\r\n`

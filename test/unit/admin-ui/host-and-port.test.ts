@@ -1,12 +1,12 @@
 /** How a route's server is shown. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { hostAndPort } from '../../../admin-ui/src/pages/mail-flow/routes/host-and-port.ts';
+import { formatHostAndPort } from '../../../admin-ui/src/pages/mail-flow/routes/host-and-port.ts';
 
 it('shows the port once, and apart from an IPv6 address', () => {
   const hosts = ['relay.example', 'relay.example:587', '2001:db8::587', '[2001:db8::1]', '[2001:db8::1]:587'];
   assert.deepEqual(
-    hosts.map((host) => hostAndPort({ host, port: 587 })),
+    hosts.map((host) => formatHostAndPort({ host, port: 587 })),
     [
       'relay.example:587',
       'relay.example:587',

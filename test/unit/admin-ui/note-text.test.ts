@@ -19,7 +19,10 @@ const t = await createInstance().init({
   interpolation: { escapeValue: false },
 });
 
-const expired = ownKeyNote({ sign: { can: false, reason: 'ended', atMs: 0 }, encrypt: { can: true } });
+const expired = ownKeyNote({
+  sign: { isUsable: false, reason: 'expired', atMs: 0 },
+  encrypt: { isUsable: true },
+});
 const GERMAN =
   'Kann entschlüsseln, aber nicht signieren. Der Signaturschlüssel ist am 1970-01-01 abgelaufen.';
 

@@ -87,7 +87,7 @@ describe('signed checkpoints', () => {
       const [first, second] = await checkpointsOf(log, 2);
       assert.ok(first!.position >= 1000n && first!.position < 1200n);
       assert.ok(second!.position - first!.position >= 1000n);
-      const { damage } = await log.scrub({ unhurried: false });
+      const { damage } = await log.scrub({ throttled: false });
       assert.equal(damage, null);
     }));
 
@@ -171,7 +171,7 @@ describe('the vault', () => {
       for (const name of await readdir(join(folder, 'log'))) {
         assert.equal((await readFile(join(folder, 'log', name))).includes(old), false, name);
       }
-      assert.equal((await again.scrub({ unhurried: false })).damage, null);
+      assert.equal((await again.scrub({ throttled: false })).damage, null);
       await again.close();
     } finally {
       await removeFolder(folder);
@@ -204,7 +204,7 @@ describe('a scrub', () => {
       await change(db, events);
       await db.close();
       const again = await openLog(folder);
-      const { damage } = await again.scrub({ unhurried: false });
+      const { damage } = await again.scrub({ throttled: false });
       assert.equal(again.status().writable, false);
       assert.equal(again.status().damagedAt, damage!.position);
       await again.close();
@@ -264,9 +264,9 @@ describe('a scrub', () => {
       const bad = Buffer.from(good);
       bad[600]! ^= 1;
       await writeFile(path, bad);
-      const { damage, repaired } = await log.scrub({ unhurried: false });
+      const { damage, repaired } = await log.scrub({ throttled: false });
       assert.deepEqual([damage, /slot 2/.test(repaired)], [null, true]);
-      assert.equal((await log.scrub({ unhurried: false })).repaired, '');
+      assert.equal((await log.scrub({ throttled: false })).repaired, '');
       await log.append([draft('thing/1')], { expect: 'any' });
     }));
 });

@@ -38,11 +38,11 @@ describe('a delayed head file', () => {
   it('holds the newest state once it has settled, and after closing', async () => {
     const path = join(folder, 'head');
     const file = await HeadFile.open(path, at(0n));
-    for (let n = 1n; n <= 7n; n++) file.writeSoon(at(n));
-    await file.settled();
+    for (let n = 1n; n <= 7n; n++) file.writeDeferred(at(n));
+    await file.flush();
     assert.equal(await known(path), 7n);
-    file.writeSoon(at(8n));
-    file.writeSoon(at(9n));
+    file.writeDeferred(at(8n));
+    file.writeDeferred(at(9n));
     await file.close();
     assert.equal(await known(path), 9n);
   });
@@ -52,7 +52,7 @@ describe('a delayed head file', () => {
     for (const writes of [11n, 13n, 20n]) {
       const before = (await known(path))!;
       const file = await HeadFile.open(path, null);
-      file.writeSoon(at(writes));
+      file.writeDeferred(at(writes));
       await file.close();
       const octets = await readFile(path);
       assert.equal(await known(path), writes);

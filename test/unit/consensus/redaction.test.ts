@@ -35,7 +35,7 @@ describe('a redaction', () => {
   let log: LevelEventLog;
   let originals: StoredEvent[];
   const problem = async (): Promise<string | undefined> =>
-    (await log.scrub({ unhurried: false })).damage?.reason;
+    (await log.scrub({ throttled: false })).damage?.reason;
 
   beforeEach(async () => {
     folder = await scratchFolder();
@@ -161,7 +161,7 @@ describe('a redaction', () => {
     await rename(join(folder, 'log'), join(folder, 'purge', 'old'));
     log = await openLog(folder);
     assert.equal(log.status().localHead, 5n);
-    const isPurged = () => !log.files.needsPurge && !existsSync(join(folder, 'purge'));
+    const isPurged = () => !log.levelStore.needsPurge && !existsSync(join(folder, 'purge'));
     await until(isPurged, 60_000, () => 'not purged');
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
   });
@@ -172,9 +172,9 @@ describe('a redaction', () => {
     await erase(log, ANNA, GONE);
     await assert.rejects(all(interrupted), { code: 'version-conflict' });
     const target = await restoreLogFromCopy(join(folder, 'restored'));
-    for await (const { octets } of log.copy()) {
-      assert.ok(!Buffer.from(octets).includes('quixberg'));
-      await target.add(Buffer.from(octets));
+    for await (const { bytes } of log.copy()) {
+      assert.ok(!Buffer.from(bytes).includes('quixberg'));
+      await target.add(Buffer.from(bytes));
     }
     await target.finish();
     await target.close();
@@ -200,16 +200,16 @@ describe('a redaction', () => {
     it(`is checked by the scrub: ${name}`, async () => {
       await erase(log, ANNA, GONE);
       const [event, expected] = forge(await all(log.read(1n)));
-      await log.files.db.write(eventPuts(event));
+      await log.levelStore.db.write(eventPuts(event));
       assert.match(String(await problem()), expected);
     });
   }
 
   it('is not served if one of its bytes is damaged', async () => {
     await erase(log, ANNA, GONE);
-    const value = (await log.files.db.get(eventKey(3n)))!;
+    const value = (await log.levelStore.db.get(eventKey(3n)))!;
     value[value.length - 100]! ^= 1;
-    await log.files.db.write([{ type: 'put', key: eventKey(3n), value }]);
+    await log.levelStore.db.write([{ type: 'put', key: eventKey(3n), value }]);
     await assert.rejects(all(log.read(3n)), { code: 'log-damaged' });
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { z } from 'zod';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { inputBounds } from '../../../deploy/generate/input-bounds.ts';
+import { renderInputBounds } from '../../../deploy/generate/input-bounds.ts';
 
 const input = z.strictObject({
   name: nameInput('hyphens', 30),
@@ -20,7 +20,7 @@ const input = z.strictObject({
 });
 
 function generated(sources: string): object {
-  const code = inputBounds([{ name: 'things.add', input }], sources);
+  const code = renderInputBounds([{ name: 'things.add', input }], sources);
   return new Function(`return ${code}`)().things.add;
 }
 

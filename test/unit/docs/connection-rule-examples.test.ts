@@ -25,7 +25,7 @@ const examples = blocks.flatMap((source) =>
 );
 
 const port = createConnectionRulesService({
-  models: { connectionPolicy: connectionPolicyDecider.zero },
+  models: { connectionPolicy: connectionPolicyDecider.initialState },
   settings: settingsSchema.parse({}),
   layout: {},
 } as unknown as ServiceDeps);

@@ -25,13 +25,13 @@ describe('the log formats', () => {
   });
 
   it('are reached once and never reverted', () => {
-    const { zero, decide, evolve } = logFormatDecider;
+    const { initialState, decide, evolve } = logFormatDecider;
     const raised = { type: 'LogFormatRaised', format: 2, at: 1 } as const;
-    assert.deepEqual(decide({ type: 'RaiseLogFormat', format: 2, at: 1 }, zero), {
+    assert.deepEqual(decide({ type: 'RaiseLogFormat', format: 2, at: 1 }, initialState), {
       kind: 'accepted',
       events: [raised],
     });
-    const reached = evolve(zero, raised);
+    const reached = evolve(initialState, raised);
     assert.deepEqual(decide({ type: 'RaiseLogFormat', format: 2, at: 2 }, reached), {
       kind: 'accepted',
       events: [],

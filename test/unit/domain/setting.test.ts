@@ -14,7 +14,7 @@ import { seatLimitSetting } from '#domain/users/seats.ts';
 
 /** Returns the event as the log stores it, after checking that setting the value again records nothing. */
 function record<Value>(setting: Setting<Value>, value: Value): string {
-  const decision = setting.decide({ value, at: 7 }, setting.zero);
+  const decision = setting.decide({ value, at: 7 }, setting.initialState);
   assert.ok(decision.kind === 'accepted');
   const stored = decision.events.map((event) => encodeEvent(setting, event));
   assert.deepEqual(setting.decide({ value, at: 8 }, foldStream(setting, stored)), {
@@ -44,7 +44,7 @@ describe('a setting in the event log', () => {
 
   it('uses the oldest schema version that can represent the value', () => {
     const change = <Value>(setting: Setting<Value>, fields: Partial<Value>): string =>
-      record(setting, { ...setting.zero, ...fields });
+      record(setting, { ...setting.initialState, ...fields });
     assert.match(change(keyStorageSetting, { dkim: true }), /^KeyResidenceChosen:1 /);
     assert.match(change(keyStorageSetting, { openpgp: 'rsa3072' }), /^KeyResidenceChosen:2 /);
     assert.match(change(webmailPolicySetting, { keepDays: 1 }), /^WebmailPolicySet:1 (?!.*senderControl)/);
@@ -62,8 +62,8 @@ describe('a setting in the event log', () => {
 
   it('records nothing for its initial value, and refuses one that does not match its schema', () => {
     for (const setting of LOG_SETTINGS as readonly Setting<unknown>[]) {
-      assert.equal(record(setting, setting.zero), '', setting.name);
-      const decision = setting.decide({ value: 'text', at: 1 }, setting.zero);
+      assert.equal(record(setting, setting.initialState), '', setting.name);
+      const decision = setting.decide({ value: 'text', at: 1 }, setting.initialState);
       assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' }, setting.name);
     }
   });

@@ -12,7 +12,7 @@ export function specification<C, E extends { readonly type: string }, S, R exten
   const fold = (events: readonly E[]): S =>
     events
       .map((event) => decodeEvent<E>(decider, encodeEvent(decider, event)))
-      .reduce((state, event) => decider.evolve(state, event), decider.zero);
+      .reduce((state, event) => decider.evolve(state, event), decider.initialState);
   const given = (...history: readonly E[]) => ({
     when: (command: C) => {
       const decision = decider.decide(command, fold(history));

@@ -99,7 +99,7 @@ describe('the certificates', () => {
 
   it('make an address contested when another key is known for it', () => {
     const renewed = certificateImported('a2', { publicKeySha256: 'key of aa' });
-    assert.deepEqual([...given(certificateImported('aa'), renewed).contestedAddresses()], []);
+    assert.deepEqual([...given(certificateImported('aa'), renewed).listConflictingAddresses()], []);
     const other = certificateImported('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });
     const rows = given(
       certificateImported('aa'),
@@ -107,6 +107,6 @@ describe('the certificates', () => {
       other,
       certificateImported('cc', { addresses: [] }),
     );
-    assert.deepEqual([...rows.contestedAddresses()], ['bob@partner.example']);
+    assert.deepEqual([...rows.listConflictingAddresses()], ['bob@partner.example']);
   });
 });

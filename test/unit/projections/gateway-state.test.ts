@@ -508,7 +508,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 47, shape: '92eb59680f3fc070d413509c953390985f630c655f98139539e1cc77784def27' },
+      { format: 48, shape: '92eb59680f3fc070d413509c953390985f630c655f98139539e1cc77784def27' },
     );
   });
 });

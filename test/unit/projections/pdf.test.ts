@@ -31,9 +31,9 @@ function rowsAfter(...testEvents: TestEvent[]): PdfProjection {
 describe('the passwords of pairs', () => {
   it('are found by any spelling, and hold no secret', () => {
     const rows = rowsAfter({ pdfPair: `${alice}/${bob}`, event: passwordSet(alice) });
-    const pair = rows.pair('Alice@example.org', 'BOB@partner.example');
+    const pair = rows.getPair('Alice@example.org', 'BOB@partner.example');
     assert.equal(currentPassword(pair, 20)?.version, 1);
-    assert.equal(rows.pair(bob, alice).version, 0);
+    assert.equal(rows.getPair(bob, alice).version, 0);
     assert.doesNotMatch(JSON.stringify([...rows.pairs()]), /bm9uY2U|Y2lwaGVy/);
   });
   it('belong to a pair or to a recipient, depending on the policy', () => {
@@ -65,7 +65,7 @@ describe('invitations, lockouts and templates', () => {
       [...rows.openInvitations()].map((i) => i.recipient),
       [bob],
     );
-    assert.equal(rows.access(alice, bob).failures, 1);
+    assert.equal(rows.getAccess(alice, bob).failures, 1);
     assert.equal(rows.getTemplate('example.org', 'first').company, 'Clinic');
     assert.equal(rows.getTemplate('example.net', 'first'), EMPTY_TEMPLATE);
   });

@@ -79,7 +79,7 @@ describe('trust anchors and CAs', () => {
     assert.equal([...authorities(added).anchors()].length, 1);
     const removed = authorities(added, { anchor: 'aa', event: { type: 'TrustAnchorRemoved', at: 20 } });
     assert.equal([...removed.anchors()].length, 0);
-    assert.equal(removed.anchor('aa')?.status, 'removed');
+    assert.equal(removed.findAnchor('aa')?.status, 'removed');
     assert.equal(removed.revision, 2);
   });
   it('know what the next CRL must list, and the last CRL', () => {
@@ -95,7 +95,7 @@ describe('trust anchors and CAs', () => {
       },
     );
     const [ours] = [...state.authorities()];
-    assert.equal(ours?.revoked?.line.serial, '01');
+    assert.equal(ours?.revoked?.entry.serial, '01');
     assert.equal(ours?.crl?.number, 1);
     assert.equal(ours?.crlIsDue, false);
   });

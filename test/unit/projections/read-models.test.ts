@@ -171,7 +171,7 @@ const answers = (models: ReadModels): unknown => ({
     models.users.findEnrolled(address),
     models.users.findDomain(address),
   ]),
-  people: [...models.users.people()],
+  people: [...models.users.listEnrolledUsers()],
   domains: [...models.users.domains()],
   authorities: [...models.authorities.authorities()],
   anchors: [...models.authorities.anchors()],
@@ -235,6 +235,6 @@ describe('the read models', () => {
     replayed(recorded(created, ...revoked), models);
     const restored = new ReadModels();
     restored.restore(deserialize(serialize(models.save())) as ReturnType<ReadModels['save']>);
-    assert.equal([...restored.authorities.authorities()][0]?.revoked?.line.serial, (lines - 1).toString(16));
+    assert.equal([...restored.authorities.authorities()][0]?.revoked?.entry.serial, (lines - 1).toString(16));
   });
 });

@@ -64,7 +64,7 @@ describe('the users', () => {
     });
     assert.equal(rows.findEnrolled('alice@example.org'), null);
     assert.deepEqual(
-      [...rows.people()].map((p) => p.address),
+      [...rows.listEnrolledUsers()].map((p) => p.address),
       ['bert@example.org'],
     );
   });

@@ -381,6 +381,7 @@ function ApprovalPolicyForm({ policy }: { policy: ApprovalPolicy }) {
   const isChanged = actions.some((action) => selected.includes(action) !== requiredFor.includes(action));
   const isRelaxed = requiredFor.some((action) => !selected.includes(action));
   const [saving, setSaving] = useState(false);
+  // `persons` counts the operators who may perform each action.
   const canRequire = (action: string): boolean => (policy.persons[action] ?? 0) > 1;
 
   const save = async (reason: string): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Shows the fields of a request. The server describes them in lines: node/admin/server/api/change-text.ts. */
+/** Shows the fields of a request. The server sends them as lines of text; see node/admin/server/api/change-text.ts. */
 import { Box, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';

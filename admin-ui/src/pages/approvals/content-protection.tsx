@@ -25,6 +25,7 @@ export function ContentProtectionCard({ recommendOnly = false }: { recommendOnly
   if (!policy || (recommendOnly && policy.protectsContent)) return null;
   const isOn = policy.protectsContent;
   const canToggle = can('approvals.setProtection');
+  // `persons` counts the operators who may perform each action.
   const lacksSecondApprover = (policy.persons['change-operators'] ?? 0) < 2;
   const action = isOn ? 'turnOff' : 'turnOn';
 

@@ -43,7 +43,7 @@ type Criteria = ReturnType<typeof buildQuery>;
 const resolveView = ({ show, search, actor, kind }: Filters): (typeof VIEWS)[number] =>
   VIEWS.find((view) => view === show) ?? (`${search}${actor}${kind}`.trim() === '' ? 'changes' : 'all');
 
-const timeOrNull = (atMs: number): number | null => (atMs >= 0 ? atMs : null);
+const toValidTime = (atMs: number): number | null => (atMs >= 0 ? atMs : null);
 
 /** The server knows events only by kind, so the UI adds the kinds whose translated names match the search. */
 function buildQuery(filters: Filters, names: EventNames) {
@@ -57,8 +57,8 @@ function buildQuery(filters: Filters, names: EventNames) {
     kind,
     orKinds: matches.slice(0, KINDS_MAX).map(([eventKind]) => eventKind),
     category: view === 'all' ? undefined : view,
-    fromMs: timeOrNull(fromWallTime(from)),
-    toMs: timeOrNull(fromWallTime(`${to}T23:59:59.999`)),
+    fromMs: toValidTime(fromWallTime(from)),
+    toMs: toValidTime(fromWallTime(`${to}T23:59:59.999`)),
   };
 }
 

@@ -50,7 +50,7 @@ export function ChangesPage() {
 }
 
 /** Midnight in the gateway's time zone. */
-function midnight(daysAgo: number): string {
+function midnightDaysAgo(daysAgo: number): string {
   const day = new Date(Date.parse(toWallTime(Date.now()).slice(0, 10)) - daysAgo * DAY_MS);
   return new Date(fromWallTime(day.toISOString().slice(0, 10))).toISOString();
 }
@@ -69,7 +69,7 @@ function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefr
     <form onSubmit={form.onSubmit(() => compare({ from, to }))}>
       <Group gap="xs" mb="sm" role="group" aria-label={t('past.difference.period')}>
         {Object.entries(PRESETS).map(([name, [start, end]]) => {
-          const range = { from: midnight(start), to: end === undefined ? '' : midnight(end) };
+          const range = { from: midnightDaysAgo(start), to: end === undefined ? '' : midnightDaysAgo(end) };
           const isSelected = range.from === current.from && range.to === current.to;
           return (
             <RowButton
@@ -113,7 +113,7 @@ function Comparison({ from, to }: { from: string; to: string }) {
     },
     staleTime: Infinity,
     refetchOnMount: 'always',
-    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
+    refetchInterval: ({ state }) => (state.data?.state === 'reading' && !state.error ? RETRY_MS : false),
   });
   return (
     <QueryResult query={query}>

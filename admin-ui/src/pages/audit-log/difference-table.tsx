@@ -5,7 +5,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '#ui/api/client.ts';
-import { urlAt } from '#ui/api/past.ts';
+import { buildPointInTimeUrl } from '#ui/api/past.ts';
 import { formatNumber } from '#ui/components/format.tsx';
 import { EmptyList, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
@@ -115,7 +115,12 @@ function DifferencePanel({ row, onClose }: { row: Row; onClose(): void }) {
       label: t('log.column.position'),
       value: ({ position }) => position,
       render: ({ position }) => (
-        <Anchor inherit underline="always" href={urlAt(position, '/log')} title={t('past.atPosition')}>
+        <Anchor
+          inherit
+          underline="always"
+          href={buildPointInTimeUrl(position, '/log')}
+          title={t('past.atPosition')}
+        >
           #{position}
         </Anchor>
       ),

@@ -4,7 +4,7 @@ import { Anchor, DataList, Group } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { urlAt } from '#ui/api/past.ts';
+import { buildPointInTimeUrl } from '#ui/api/past.ts';
 import type { AuditRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { Time } from '#ui/components/format.tsx';
@@ -84,7 +84,7 @@ export function EventPanel({ row, title, children, onClose }: EventPanelProps) {
       </DataList>
       <Group gap="md">
         {can('audit.moment') && (
-          <Anchor size="sm" href={urlAt(row.position, '/rules')}>
+          <Anchor size="sm" href={buildPointInTimeUrl(row.position, '/rules')}>
             {t('past.atPosition')}
           </Anchor>
         )}

@@ -77,7 +77,7 @@ function SubjectForm({ subject }: { subject: HistorySubject }) {
       {of === 'rule' && (
         <OrganisationSelect
           label={t('organisation.whoseRules')}
-          none={t('organisation.commonRules')}
+          emptyLabel={t('organisation.commonRules')}
           value={organisation ?? ''}
           onChange={(name) => form.setValues({ organisation: name || undefined })}
         />

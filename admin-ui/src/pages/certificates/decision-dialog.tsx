@@ -12,7 +12,7 @@ import { LongText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { formatFingerprint } from './certificate-text.ts';
-import { reportHolds } from './report-holds.ts';
+import { reportMessagesOnHold } from './report-holds.ts';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];
@@ -35,11 +35,15 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
   const perform = async (reason: string): Promise<void> => {
     if (decision === null) return;
     if (decision === 'revoke')
-      reportHolds(await api.certificates.revoke.mutate({ id, why: revocationReason, reason }), name);
+      reportMessagesOnHold(await api.certificates.revoke.mutate({ id, why: revocationReason, reason }), name);
     else if (decision === 'renew') await api.certificates.renewKey.mutate({ id, reason });
     else if (decision === 'saveRevocation')
       saveFile(await api.certificates.exportRevocation.mutate({ id, reason }));
-    else reportHolds(await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason }), name);
+    else
+      reportMessagesOnHold(
+        await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason }),
+        name,
+      );
     toast(t(`decision.${decision}.done`));
   };
   const dialogDecision = decision ?? 'trusted';

@@ -6,7 +6,7 @@ import { toast } from '#ui/components/toast.tsx';
 
 export type KeyHolds = Awaited<ReturnType<typeof api.certificates.revoke.mutate>>;
 
-export function reportHolds(holds: KeyHolds, name: string): void {
+export function reportMessagesOnHold(holds: KeyHolds, name: string): void {
   if (!holds) return;
   const { t } = i18next;
   const { onHold, failed, unread, silent: unreachable } = holds;

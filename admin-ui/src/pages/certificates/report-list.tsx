@@ -47,7 +47,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                   </TextLink>
                 )}
               </LongText>
-              {entry.about && <EntryDetails about={entry.about} />}
+              {entry.about && <EntryDetails details={entry.about} />}
               {entry.what === 'authority' ? (
                 <AuthorityNote entry={entry} />
               ) : (
@@ -86,7 +86,7 @@ function AuthorityNote({ entry: { id, name, note, noteCode } }: { entry: ImportR
 
 type Details = NonNullable<ImportReport['entries'][number]['about']>;
 
-export function EntryDetails({ about: details }: { about: Details }) {
+export function EntryDetails({ details }: { details: Details }) {
   const { t } = useTranslation();
   const { fingerprint, addresses, issuer, notBeforeMs, notAfterMs } = details;
   return (

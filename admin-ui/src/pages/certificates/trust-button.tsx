@@ -9,7 +9,7 @@ import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { dialogTexts, ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { BodyText, LongText } from '#ui/components/text.tsx';
 import { formatFingerprint, shortName } from './certificate-text.ts';
-import { type KeyHolds, reportHolds } from './report-holds.ts';
+import { type KeyHolds, reportMessagesOnHold } from './report-holds.ts';
 
 type Trust = 'trusted' | 'distrusted';
 
@@ -71,7 +71,7 @@ export function BulkTrustButton({ items, trust, note, procedure, onDone }: BulkT
               snapshot,
               ({ name }) => name,
               async ({ id, name }) =>
-                reportHolds((await procedure.mutate({ id, trust, reason })) ?? null, name),
+                reportMessagesOnHold((await procedure.mutate({ id, trust, reason })) ?? null, name),
             )
           }
           invalidates={CERTIFICATE_QUERIES}

@@ -24,12 +24,13 @@ import {
 
 const REFRESH_MS = 3_000;
 
-type Row = ServiceAddressStatus['gateways'][number];
+/** In a gateway's `state`, `held` lists the addresses that it holds, and `standing` is its readiness. */
+type GatewayRow = ServiceAddressStatus['gateways'][number];
 
 export function AddressCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const [dialog, setDialog] = useState<'set' | 'remove' | 'keepalived' | Row | null>(null);
+  const [dialog, setDialog] = useState<'set' | 'remove' | 'keepalived' | GatewayRow | null>(null);
   const [hasChanged, setHasChanged] = useState(false);
   const { data, error, isError } = useQuery(
     trpc.serviceAddress.status.queryOptions(undefined, {
@@ -58,7 +59,7 @@ export function AddressCard() {
       {addresses.length > 0 && !isError && (
         <>
           {holders.length === 0 && <BodyText>{t('serviceAddress.unheld')}</BodyText>}
-          <DataTable<Row>
+          <DataTable<GatewayRow>
             bare
             name={t('serviceAddress.title')}
             rows={gateways}
@@ -128,7 +129,7 @@ function ChangeProgress() {
   return data ? <RestartNotice state={data} /> : null;
 }
 
-function describeState({ state }: Row, t: TFunction): string {
+function describeState({ state }: GatewayRow, t: TFunction): string {
   if (state === null) return t('serviceAddress.state.silent');
   if (state.addresses.length === 0) return t('serviceAddress.state.unset');
   if (state.problem)
@@ -136,15 +137,15 @@ function describeState({ state }: Row, t: TFunction): string {
   return t(`serviceAddress.state.${state.isManaged ? (state.standing ?? 'off') : 'unmanaged'}`);
 }
 
-const holdsAddress = ({ state }: Row): boolean => state !== null && state.held.length > 0;
+const holdsAddress = ({ state }: GatewayRow): boolean => state !== null && state.held.length > 0;
 
-const isHealthy = ({ state }: Row): boolean =>
+const isHealthy = ({ state }: GatewayRow): boolean =>
   state !== null &&
   !state.problem &&
   state.withoutSmtp.length === 0 &&
   (state.standing ?? 'ready') === 'ready';
 
-function formatDetails({ state }: Row, t: TFunction): string {
+function formatDetails({ state }: GatewayRow, t: TFunction): string {
   const details = state?.interface
     ? [t('serviceAddress.facts', { device: state.interface, priority: state.priority })]
     : [];

@@ -15,7 +15,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { splitList, useForm } from '#ui/components/use-form.ts';
-import { useFollowChange } from '#ui/pages/system/settings/settings-change.tsx';
+import { useTrackSettingsChange } from '#ui/pages/system/settings/settings-change.tsx';
 import { StepList } from './operation-progress.tsx';
 
 type Request = Parameters<typeof api.serviceAddress.check.mutate>[0];
@@ -35,7 +35,7 @@ interface CheckAndSaveProps extends ChangeProps {
 /** Allows saving only after the change has been checked on all gateways. */
 function CheckAndSaveDialog({ texts, request, children, onClose, onChanged }: CheckAndSaveProps) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const followChange = useTrackSettingsChange();
   const key = JSON.stringify(request);
   const check = useAction(async () => ({ key, warnings: await api.serviceAddress.check.mutate(request) }));
   const warnings = check.data?.key === key ? check.data.warnings : null;
@@ -128,7 +128,7 @@ export function GatewayAddressDialog({
 
 export function RemoveAddressDialog({ onClose, onChanged }: ChangeProps) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const followChange = useTrackSettingsChange();
   return (
     <ReasonDialog
       needsReason={false}

@@ -24,8 +24,15 @@ import { SwitchoverDialog } from './switchover.tsx';
 import { TokenDialog } from './token-dialog.tsx';
 
 export type ClusterDialog =
-  // `form` creates a cluster, `call-off` cancels a recovery, and `follow` shows a replacement's progress.
-  | { readonly kind: 'form' | 'token' | 'recover' | 'call-off' | 'follow' | 'end-replacement' }
+  | {
+      readonly kind:
+        | 'create'
+        | 'token'
+        | 'recover'
+        | 'cancel-recovery'
+        | 'replacement-progress'
+        | 'end-replacement';
+    }
   | { readonly kind: 'drain' | 'remove' | 'replace' | 'switchover'; readonly node: string };
 
 interface ClusterDialogsProps {
@@ -39,15 +46,15 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
   const { members, replacement, external } = status;
   const selected = dialog && 'node' in dialog ? members.find(({ node }) => node === dialog.node) : undefined;
   switch (dialog?.kind) {
-    case 'form':
+    case 'create':
       return <CreateClusterDialog onClose={close} />;
     case 'token':
       return <TokenDialog needsCutOffChoice={status.isCutOffChoiceOpen} onClose={close} />;
     case 'recover':
       return <RecoverDialog status={status} onClose={close} />;
-    case 'call-off':
+    case 'cancel-recovery':
       return <CancelRecoveryDialog onClose={close} />;
-    case 'follow':
+    case 'replacement-progress':
       return replacement && <ReplacementDialog replacement={replacement} status={status} onClose={close} />;
     case 'end-replacement':
       return replacement && <EndReplacementDialog name={replacement.name} onClose={close} />;
@@ -60,7 +67,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
       return selected && <RemoveDialog key={selected.node} member={selected} {...shared} />;
     }
     case 'replace': {
-      const onStarted = (): void => onOpen({ kind: 'follow' });
+      const onStarted = (): void => onOpen({ kind: 'replacement-progress' });
       return (
         selected && (
           <ReplaceDialog key={selected.node} member={selected} onClose={close} onStarted={onStarted} />
@@ -302,7 +309,8 @@ function removalSteps(
   { isOnline, shouldDrain, isExternal }: { isOnline: boolean; shouldDrain: boolean; isExternal: boolean },
 ): string[] {
   const isGateway = role !== 'witness';
-  const messagesStep = shouldDrain ? 'drain' : isOnline ? 'later' : 'adopted';
+  const undrainedStep = isOnline ? 'later' : 'adopted';
+  const messagesStep = shouldDrain ? 'drain' : undrainedStep;
   return [
     ...(isGateway ? [messagesStep] : []),
     isExternal ? 'external' : 'out',

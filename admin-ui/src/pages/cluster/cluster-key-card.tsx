@@ -17,10 +17,12 @@ import { BodyText, Hint } from '#ui/components/text.tsx';
 const REFRESH_MS = 5_000;
 const MOVING_POLL_MS = 1_000;
 
+const masterKeyStore = trpc.keyHome; // The API's legacy name for it.
+
 export function ClusterKeyCard() {
   const { t } = useTranslation();
   const { data, error } = useQuery(
-    trpc.keyHome.status.queryOptions(undefined, {
+    masterKeyStore.status.queryOptions(undefined, {
       refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
     }),
   );
@@ -54,6 +56,11 @@ export function ClusterKeyCard() {
   );
 }
 
+function tokenProblemKey(exposesKey: boolean | undefined, lacksFeature: boolean): string {
+  if (exposesKey) return 'clusterKey.givesKeyAway';
+  return lacksFeature ? 'clusterKey.lacks' : 'clusterKey.noToken';
+}
+
 function MissingSteps({
   missing,
   isInitialSetup,
@@ -71,10 +78,7 @@ function MissingSteps({
           <List.Item key={`${gateway} ${trust?.gateway}`}>
             {trust
               ? t('clusterKey.trust', { gateway, of: trust.gateway })
-              : t(
-                  exposesKey ? 'clusterKey.givesKeyAway' : lacks ? 'clusterKey.lacks' : 'clusterKey.noToken',
-                  { gateway, lacks },
-                )}
+              : t(tokenProblemKey(exposesKey, Boolean(lacks)), { gateway, lacks })}
             {trust && <Command text={`sealgate hsm trust ${trust.key}`} />}
           </List.Item>
         ))}
@@ -103,7 +107,7 @@ function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<M
         button={<SecondaryButton>{t(`${topic}.action`)}</SecondaryButton>}
         {...dialogTexts(t, topic)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
-        onDone={() => invalidate(trpc.keyHome)} // legacy name
+        onDone={() => invalidate(masterKeyStore)}
       />
     </Group>
   );

@@ -54,7 +54,7 @@ function CurrentCluster() {
     }),
   );
   useCompletionToasts(query.data);
-  const isProgressOpen = dialog?.kind === 'follow';
+  const isProgressOpen = dialog?.kind === 'replacement-progress';
   const isReplacementOver = query.data?.replacement === null;
   useEffect(() => {
     if (isProgressOpen && isReplacementOver) setDialog(null);
@@ -80,7 +80,7 @@ function CurrentCluster() {
             ) : (
               <Standalone
                 isDemo={isDemo}
-                onCreate={can('cluster.init') ? () => setDialog({ kind: 'form' }) : null}
+                onCreate={can('cluster.init') ? () => setDialog({ kind: 'create' }) : null}
               />
             )}
             {(isMember || !isDemo) && can('endpoints.mailSettings') && (

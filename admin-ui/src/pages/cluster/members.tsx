@@ -69,7 +69,7 @@ export function Members({ status, onOpen }: MembersProps) {
   const can = useCan();
   const { condition, departure, members, reason, replacement, switchover, writable } = status;
   const memberName = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
-  const dialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
+  const createDialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
   const overview = useQuery(
     trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
@@ -92,8 +92,8 @@ export function Members({ status, onOpen }: MembersProps) {
       {replacement !== null && (
         <ReplacementNotice
           replacement={replacement}
-          onResume={dialogOpener('cluster.replace', { kind: 'follow' })}
-          onEnd={dialogOpener('cluster.endReplacement', { kind: 'end-replacement' })}
+          onResume={createDialogOpener('cluster.replace', { kind: 'replacement-progress' })}
+          onEnd={createDialogOpener('cluster.endReplacement', { kind: 'end-replacement' })}
         />
       )}
       {switchover !== null && <SwitchoverNotice switchover={switchover} />}
@@ -143,7 +143,7 @@ function Recovery({ status, onOpen }: MembersProps) {
   if (!can('cluster.recover') || !(isRecoverable || canCancelRecovery)) return null;
   return (
     <Group>
-      <SecondaryButton onClick={() => onOpen({ kind: canCancelRecovery ? 'call-off' : 'recover' })}>
+      <SecondaryButton onClick={() => onOpen({ kind: canCancelRecovery ? 'cancel-recovery' : 'recover' })}>
         {t(canCancelRecovery ? 'cluster.callOff.action' : 'cluster.recover.action')}
       </SecondaryButton>
     </Group>

@@ -28,6 +28,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
   const { name, node, reason, now: progress, steps, spare: successor, at: activeStep } = replacement;
   const departure = status.departure?.node === node ? status.departure : null;
   const otherDeparture = departure === null && progress.stage === 'remove' ? status.departure : null;
+  // `givenUp` is the reason why draining failed, or empty while it continues.
   const isStuck = departure !== null && departure.givenUp !== '';
   return (
     <Dialog opened onClose={onClose} title={t('cluster.replace.running', { name })} size="lg">

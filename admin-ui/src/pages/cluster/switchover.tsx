@@ -43,10 +43,10 @@ export function SwitchoverDialog({
 
 export function SwitchoverNotice({ switchover }: { switchover: NonNullable<ClusterStatus['switchover']> }) {
   const { t } = useTranslation();
-  const { name, stage, givenUp } = switchover;
+  const { name, stage, givenUp: failureReason } = switchover;
   return stage === 'undone' ? (
     <Notice tone="warn" title={t('cluster.switchover.undone', { name })}>
-      {givenUp}
+      {failureReason}
     </Notice>
   ) : (
     <Notice tone="calm" title={t('cluster.switchover.running', { name })}>

@@ -98,7 +98,7 @@ function LatestCode({ rows }: { rows: readonly MailboxRow[] }) {
   if (!row?.code || row.arrivedAtMs < Date.now() - CODE_VALID_MS) return null;
   return (
     <Notice tone="calm" title={t('mailbox.latestCode', { address: row.recipients.join(', ') })}>
-      <RevealedSecret password={row.code} />
+      <RevealedSecret secret={row.code} />
     </Notice>
   );
 }

@@ -15,6 +15,7 @@ import { useAction } from '#ui/components/use-action.ts';
 /** Captured, so that `split` puts the URLs at the odd positions. Punctuation at the end belongs to the sentence. */
 const URL_IN_TEXT = /(https?:\/\/[^\s<>"]*[^\s<>".,;:!?)])/;
 
+/** `reading` is the message as its recipient would see it, after decryption. */
 export function MessageBody({ message: { id, reading } }: { message: MailboxMessage }) {
   const { t } = useTranslation();
   if (reading.encryption === 'not-opened') return <Text>{t('mailbox.reading.closed')}</Text>;

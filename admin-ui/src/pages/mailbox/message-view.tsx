@@ -117,7 +117,7 @@ function PdfPassword({
     <Notice tone="calm" title={t('mailbox.pdf.title')}>
       <Stack gap="xs" align="flex-start">
         {t('mailbox.pdf.text')}
-        <RevealedSecret password={pdfPassword.password} />
+        <RevealedSecret secret={pdfPassword.password} />
         <SubtleButton onClick={() => onOpen(pdfPassword.noticeId)}>{t('mailbox.pdf.notice')}</SubtleButton>
       </Stack>
     </Notice>

@@ -26,7 +26,7 @@ export interface Gap {
   readonly title: string;
   readonly text: string;
   /** The export file is complete in spite of it. */
-  readonly isHarmless?: boolean;
+  readonly isExportComplete?: boolean;
 }
 
 export interface CursorPage<Row> {
@@ -67,8 +67,10 @@ export function useCursorPages<Page extends CursorPage<unknown>>(
     placeholderData: keepPreviousData,
     staleTime: 0, // A previous page may have lost its messages in the meantime.
     // A large page, or a search that ran out of time, is too costly to repeat.
-    refetchInterval: ({ state: { data } }) =>
-      limit <= PAGE_ROWS && !(data?.next && data.rows.length < limit) && REFRESH_MS,
+    refetchInterval: ({ state: { data } }) => {
+      const hasTimedOut = data?.next && data.rows.length < limit;
+      return limit <= PAGE_ROWS && !hasTimedOut ? REFRESH_MS : false;
+    },
   });
   if (paging.filterKey !== filterKey) setCursors([]);
   // Go back a page if all messages on the last page have left.
@@ -115,7 +117,9 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
     const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS, isExport: true });
     return {
       ...page,
-      gaps: page.gaps.flatMap(({ title, text, isHarmless }) => (isHarmless ? [] : `${title}. ${text}`)),
+      gaps: page.gaps.flatMap(({ title, text, isExportComplete }) =>
+        isExportComplete ? [] : `${title}. ${text}`,
+      ),
     };
   };
   const sortFile = ({ rows, fetchRest, ...file }: PartialRows<Row>): PartialRows<Row> => ({

@@ -43,7 +43,7 @@ const isDestructive = (action: MessageAction): boolean => action === 'bounce' ||
 interface Target {
   /** Identifies the row or selection that the buttons belong to. */
   readonly id: string;
-  find(action: MessageAction): WaitingMessages | Promise<WaitingMessages>;
+  findMessages(action: MessageAction): WaitingMessages | Promise<WaitingMessages>;
   onDone?(): void;
 }
 
@@ -74,7 +74,7 @@ export function useMessageActions() {
   const start = useMutation({
     async mutationFn(request: ActionRequest) {
       const { action, target } = request;
-      const waiting = await target.find(action);
+      const waiting = await target.findMessages(action);
       // An auditor needs a reason only for overriding a rule, and for what cannot be undone.
       const needsReason =
         isDestructive(action) || (action === 'release' && quarantineRules(waiting).length > 0);

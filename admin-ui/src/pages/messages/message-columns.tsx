@@ -100,10 +100,10 @@ export function renderExactTime(atMs: number) {
 }
 
 /** For example `1/3`. Empty if it applies to all. */
-const formatShare = (count: number, total: number): string =>
+const formatFraction = (count: number, total: number): string =>
   count > 0 && count < total ? `${formatNumber(count)}/${formatNumber(total)}` : '';
 
-const renderShare = (text: string, t: TFunction) =>
+const renderFraction = (text: string, t: TFunction) =>
   text && (
     <span className="sg-share" title={t('tracking.share')}>
       {` ${text}`}
@@ -123,7 +123,7 @@ function summariseProtection({ encryption }: TrackedMessage, t: TFunction) {
   return {
     isEncrypted,
     label,
-    share: formatShare(countRecipients(unencrypted), countRecipients(encryption)),
+    fraction: formatFraction(countRecipients(unencrypted), countRecipients(encryption)),
   };
 }
 
@@ -134,8 +134,8 @@ const noticeLabel = ({ purpose, channel }: NonNullable<MessageRow['notice']>, t:
 const protectionDetails = ({ accepted }: TrackedMessage, t: TFunction): string =>
   accepted ? describeProtection(accepted, t).join(', ') : '';
 
-const statusShare = ({ status, outcomes = [] }: TrackedMessage): string =>
-  formatShare(outcomes.filter((outcome) => outcome.status === status).length, outcomes.length);
+const statusFraction = ({ status, outcomes = [] }: TrackedMessage): string =>
+  formatFraction(outcomes.filter((outcome) => outcome.status === status).length, outcomes.length);
 
 const isRejected = (status: TrackedMessage['status']) =>
   status === 'rejected' || status === 'rejected-for-now';
@@ -145,7 +145,7 @@ function RowStatus({ row: { status, missing }, t }: { row: TrackedMessage; t: TF
   return <StatusBadge tone={status === 'rejected' ? 'bad' : 'warn'}>{t(`tracking.${status}`)}</StatusBadge>;
 }
 
-const withShare = (text: string, part: string): string => (part ? `${text} (${part})` : text);
+const withFraction = (text: string, fraction: string): string => (fraction ? `${text} (${fraction})` : text);
 
 type ColumnName =
   | 'time'
@@ -206,7 +206,7 @@ export function messageColumns(
       value(row) {
         if (row.notice) return noticeLabel(row.notice, t);
         const protection = summariseProtection(row, t);
-        return protection && withShare(protection.label, protection.share);
+        return protection && withFraction(protection.label, protection.fraction);
       },
       render(row) {
         if (row.notice) return noticeLabel(row.notice, t);
@@ -228,7 +228,7 @@ export function messageColumns(
               {isExposed && <IconLockOpen size={15} aria-hidden />}
               {label}
             </span>
-            {renderShare(protection.share, t)}
+            {renderFraction(protection.fraction, t)}
           </>
         );
       },
@@ -237,16 +237,16 @@ export function messageColumns(
       label: t('list.state'),
       fit: 'nowrap',
       value: (row) =>
-        withShare(
+        withFraction(
           isRejected(row.status)
             ? t(`tracking.${row.status}`)
             : statusLabel({ ...row, status: row.status }, t),
-          statusShare(row),
+          statusFraction(row),
         ),
       render: (row) => (
         <>
           <RowStatus row={row} t={t} />
-          {renderShare(statusShare(row), t)}
+          {renderFraction(statusFraction(row), t)}
         </>
       ),
     },

@@ -5,7 +5,7 @@ import { IconMailOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { urlAt } from '#ui/api/past.ts';
+import { buildPointInTimeUrl } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { Decision, MessageTrace } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -203,7 +203,7 @@ function DecisionPosition({ decision: { position, ruleBookPosition, atMs } }: { 
         <Anchor
           inherit
           underline="always"
-          href={urlAt(`${position}@${new Date(atMs).toISOString()}`, '/rules')}
+          href={buildPointInTimeUrl(`${position}@${new Date(atMs).toISOString()}`, '/rules')}
         >
           {t('past.atDecision')}
         </Anchor>

@@ -29,7 +29,7 @@ export function useTrackingUrl() {
 }
 
 /** The value if it is one of the choices. A URL may contain anything. */
-export const oneOf = <Choice extends string>(choices: readonly Choice[], value: string | undefined) =>
+export const findChoice = <Choice extends string>(choices: readonly Choice[], value: string | undefined) =>
   choices.find((choice) => choice === value);
 
 /** Accepts Unix milliseconds, an ISO time with an offset, or a time on the gateway's clock. */

@@ -9,7 +9,7 @@ import { formatNumber } from '#ui/components/format.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { MessageDetails } from './message-details.tsx';
-import { oneOf, useTrackingUrl } from './message-filters.tsx';
+import { findChoice, useTrackingUrl } from './message-filters.tsx';
 import { QuarantineView } from './quarantine-view.tsx';
 import { QueueView } from './queue-view.tsx';
 import { isRejectionId, RejectionDetails } from './rejection-details.tsx';
@@ -29,7 +29,7 @@ const VIEW_PROCEDURES = {
 export function MessagesPage() {
   const { t } = useTranslation();
   const { view: urlView, open, change } = useTrackingUrl();
-  const view = oneOf(VIEWS, urlView) ?? 'all';
+  const view = findChoice(VIEWS, urlView) ?? 'all';
   return (
     <>
       <PageHeader

@@ -120,7 +120,7 @@ function Outline({ outline }: { outline: MessageOutline }) {
 function QuarantineActions({ quarantined }: { quarantined: readonly QuarantineRow[] }) {
   const actions = useMessageActions();
   if (!useCan()('queue.actOnHeld')) return null;
-  const target = { id: '', find: () => ({ quarantined }) };
+  const target = { id: '', findMessages: () => ({ quarantined }) };
   return (
     <Group gap="xs">
       <ActionButtons actions={actions} available={quarantineActions(quarantined)} target={target} />

@@ -17,7 +17,7 @@ import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, messageColumns, type TrackedMessage } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { usePreview } from './preview-dialog.tsx';
 
@@ -43,9 +43,9 @@ export function QuarantineView() {
   const actions = useMessageActions();
   const preview = usePreview();
   const canAct = can('queue.actOnHeld');
-  const age = oneOf(AGES_HOURS, filters.age);
-  const kind = oneOf(KINDS, filters.kind);
-  const order = oneOf(ORDERS, urlOrder);
+  const age = findChoice(AGES_HOURS, filters.age);
+  const kind = findChoice(KINDS, filters.kind);
+  const order = findChoice(ORDERS, urlOrder);
   const { search, rule, from: sender, to: recipient } = filters;
   const request = { search, rule, sender, recipient, kind, order: order ?? '-heldAtMs' };
   const pages = useCursorPages([...trpc.queue.heldEverywhere.pathKey(), request, age], async (page) => {
@@ -130,7 +130,7 @@ export function QuarantineView() {
                   actions={actions}
                   label={describeRow(row, t)}
                   available={canAct ? quarantineActions([row]) : []}
-                  target={{ id: row.holdId, find: () => ({ quarantined: [row] }) }}
+                  target={{ id: row.holdId, findMessages: () => ({ quarantined: [row] }) }}
                 />
               </>
             ),
@@ -140,7 +140,7 @@ export function QuarantineView() {
               <ActionButtons
                 actions={actions}
                 available={quarantineActions(quarantined)}
-                target={{ id: '', find: () => ({ quarantined }), onDone: clear }}
+                target={{ id: '', findMessages: () => ({ quarantined }), onDone: clear }}
               />
             ),
           })}

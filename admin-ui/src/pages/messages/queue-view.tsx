@@ -15,7 +15,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, messageColumns, renderExactTime, type TrackedMessage } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar, findChoice, useTrackingUrl } from './message-filters.tsx';
 import { fetchSummaries } from './part-summaries.ts';
 import { QueueDomains } from './queue-domains.tsx';
 import { RouteCard } from './route-card.tsx';
@@ -31,7 +31,8 @@ type Row = TrackedMessage & QueuedRow;
 
 function queueStatus(row: QueuedRow, isQuarantined: boolean): Row['status'] {
   if (row.nextAttemptMs === null) return isQuarantined ? 'quarantined' : 'on-hold';
-  return row.isUnprocessed ? 'processing' : row.attempts > 0 ? 'deferred' : 'queued';
+  if (row.isUnprocessed) return 'processing';
+  return row.attempts > 0 ? 'deferred' : 'queued';
 }
 
 const availableActions = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
@@ -46,8 +47,8 @@ export function QueueView() {
   const can = useCan();
   const { filters, order: urlOrder, group, isFiltered, change } = useTrackingUrl();
   const actions = useMessageActions();
-  const state = oneOf(STATES, filters.state);
-  const order = oneOf(ORDERS, urlOrder);
+  const state = findChoice(STATES, filters.state);
+  const order = findChoice(ORDERS, urlOrder);
   const request = {
     search: filters.search,
     sender: filters.from,
@@ -63,6 +64,7 @@ export function QueueView() {
       const status = queueStatus(row, summary.isQuarantined);
       return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
     });
+    // `fresh` counts the queued messages that have not been read for this list yet.
     const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
     return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
   });
@@ -150,7 +152,7 @@ export function QueueView() {
                   actions={actions}
                   label={describeRow(row, t)}
                   available={availableActions(row)}
-                  target={{ id: row.queueId, find: createTargetFinder([row]) }}
+                  target={{ id: row.queueId, findMessages: createTargetFinder([row]) }}
                 />
               ),
               bulkActions: (rows: readonly Row[], clear: () => void) => (
@@ -159,7 +161,7 @@ export function QueueView() {
                   available={ACTIONS.filter((action) =>
                     rows.some((row) => availableActions(row).includes(action)),
                   )}
-                  target={{ id: '', find: createTargetFinder(rows), onDone: clear }}
+                  target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
                 />
               ),
             })}

@@ -20,7 +20,7 @@ export function QueuedActions({ queueId, lastOutcome }: QueuedActionsProps) {
       <ActionButtons
         actions={actions}
         available={available}
-        target={{ id: '', find: () => ({ queued: [{ queueId }] }) }}
+        target={{ id: '', findMessages: () => ({ queued: [{ queueId }] }) }}
       />
       {actions.dialog}
     </Group>

@@ -86,11 +86,11 @@ type ProtectionSummary = MessageTrace['answers'][number];
 function Summary({ summary, recipient }: { summary: ProtectionSummary; recipient: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const methods =
-    summary.kind === 'not-possible' ? summary.missing : summary.kind === 'encrypted' ? [summary.method] : [];
+  const usedMethods = summary.kind === 'encrypted' ? [summary.method] : [];
+  const methods = summary.kind === 'not-possible' ? summary.missing : usedMethods;
   const kind = summary.kind === 'held' && summary.why === 'lookup-pending' ? 'lookup' : summary.kind;
-  const keys = [...(summary.rule === '' ? [`answer.${kind}-no-rule`] : []), `answer.${kind}`];
-  const sentence = t(keys, {
+  const translationKeys = [...(summary.rule === '' ? [`answer.${kind}-no-rule`] : []), `answer.${kind}`];
+  const sentence = t(translationKeys, {
     rule: summary.rule,
     recipient,
     methods: methods.map((method) => t(`technology.${method}`, method)).join(', '),

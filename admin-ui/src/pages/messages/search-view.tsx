@@ -15,12 +15,12 @@ import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, messageColumns, type TrackedMessage, toTrackedMessages } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, oneOf, parseTime, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar, findChoice, parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
 import { findWaiting, type MessageAction } from './waiting-messages.ts';
 
 const PAGE_ROWS = 50;
-const SORTED_ROWS = 500; // The traces are in time order only, so any other order covers this many at a time.
+const SORTED_PAGE_ROWS = 500; // The server sorts by time only. Other orders sort this many rows locally.
 
 const DIRECTIONS = INPUTS.mails.list.direction;
 const PROTECTIONS = [
@@ -96,7 +96,10 @@ function buildColumns(
 }
 
 function unreachableGaps({ silent: unreachable }: MessagePage, t: TFunction): Gap[] {
-  return unreachable.map((gateway) => ({ ...unreachableTexts(gateway, t), isHarmless: gateway.hasCopy }));
+  return unreachable.map((gateway) => ({
+    ...unreachableTexts(gateway, t),
+    isExportComplete: gateway.hasCopy,
+  }));
 }
 
 export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
@@ -111,9 +114,9 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   const isSorted = sortIndex > 0;
   const isOldestFirst = order === 'atMs';
   const { search, from, to, address, rule } = filters;
-  const direction = oneOf(DIRECTIONS, filters.direction);
-  const encryption = oneOf(PROTECTIONS, migrateValue(filters.left));
-  const status = oneOf(STATUSES, migrateValue(filters.status ?? filters.state));
+  const direction = findChoice(DIRECTIONS, filters.direction);
+  const encryption = findChoice(PROTECTIONS, migrateValue(filters.left));
+  const status = findChoice(STATUSES, migrateValue(filters.status ?? filters.state));
   const request = {
     search,
     from,
@@ -137,11 +140,15 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
       if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
         const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
         const values = { count: rows.length, time: formatDateTime(page.stoppedAtMs) };
-        gaps.push({ title: t(`${topic}.title`, values), text: t(`${topic}.text`, values), isHarmless: true });
+        gaps.push({
+          title: t(`${topic}.title`, values),
+          text: t(`${topic}.text`, values),
+          isExportComplete: true,
+        });
       }
       return { rows, next: page.next, gaps };
     },
-    isSorted ? SORTED_ROWS : PAGE_ROWS,
+    isSorted ? SORTED_PAGE_ROWS : PAGE_ROWS,
   );
   const columns = buildColumns(isRejectedOnly, t, pages.query.data?.rows);
   const canUseQueue = can('queue.actOnQueued');
@@ -250,7 +257,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
               actions={actions}
               label={describeRow(row, t)}
               available={availableActions(row)}
-              target={{ id: row.id, find: createTargetFinder([row]) }}
+              target={{ id: row.id, findMessages: createTargetFinder([row]) }}
             />
           ),
           bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
@@ -259,7 +266,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
               available={ACTIONS.filter((action) =>
                 rows.some((row) => availableActions(row).includes(action)),
               )}
-              target={{ id: '', find: createTargetFinder(rows), onDone: clear }}
+              target={{ id: '', findMessages: createTargetFinder(rows), onDone: clear }}
             />
           ),
         })}

@@ -19,7 +19,7 @@ const TONES: Readonly<Record<MessageRow['status'], Tone>> = {
 
 interface StatusProps {
   readonly status: MessageRow['status'];
-  /** An undelivered notice without which the recipient cannot open the message. */
+  /** A notice that the recipient needs to open the message, but that was not delivered. */
   readonly missing?: MessageRow['missing'] | undefined;
 }
 

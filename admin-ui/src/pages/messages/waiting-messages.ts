@@ -20,7 +20,7 @@ export interface WaitingMessages {
   readonly skipped?: number;
 }
 
-/** The findings that take the place of the rule in the quarantine. Overriding one leaves the rule in force. */
+/** Quarantine causes that are stored in place of a rule name. The rules still apply after a release. */
 export const FINDINGS: ReadonlyMap<string, string> = new Map([
   ['(virus found)', 'virus'],
   ['(not scanned)', 'notScanned'],
@@ -97,8 +97,10 @@ export async function actOnWaiting(
   const lookUp = async (search: string) => (await api.queue.heldEverywhere.query({ search })).rows;
   const quarantined = action === 'release' ? await filterUnchangedRule(selected, lookUp) : selected;
   const skipped = inapplicable + selected.length - quarantined.length;
-  const quarantineCommand = (rule: string | null) =>
-    action === 'release' ? (rule === null ? 'release' : 'pastRule') : QUARANTINE_COMMANDS[action as 'delete'];
+  const quarantineCommand = (rule: string | null) => {
+    if (action !== 'release') return QUARANTINE_COMMANDS[action as keyof typeof QUARANTINE_COMMANDS];
+    return rule === null ? 'release' : 'pastRule';
+  };
   const calls = [
     ...[...Map.groupBy(quarantined, ({ rule }) => quarantineCommand(rule))].flatMap(([act, parts]) =>
       batchCalls(
@@ -109,7 +111,11 @@ export async function actOnWaiting(
     ...batchCalls(
       queued.map(({ queueId }) => queueId),
       (queueIds) =>
-        api.queue.actOnQueued.mutate({ act: QUEUE_COMMANDS[action as 'delete'], queueIds, ...input }),
+        api.queue.actOnQueued.mutate({
+          act: QUEUE_COMMANDS[action as keyof typeof QUEUE_COMMANDS],
+          queueIds,
+          ...input,
+        }),
     ),
   ];
   const results: Results = [];
@@ -122,9 +128,9 @@ export async function actOnWaiting(
 }
 
 function reportResults(action: MessageAction, results: Results, t: TFunction): void {
-  const intended = action === 'bounce' ? 'bounced' : 'queued';
+  const expectedState = action === 'bounce' ? 'bounced' : 'queued';
   const problems = results.flatMap(({ problem, outcome }) => {
-    if (problem !== null || !outcome || outcome.end === intended) return problem ?? [];
+    if (problem !== null || !outcome || outcome.end === expectedState) return problem ?? [];
     const { end: finalState, rule, why: reason } = outcome;
     const cause =
       reason === '' || (finalState === 'quarantined' && rule !== null && !FINDINGS.has(rule))

@@ -69,7 +69,7 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
           <OrganisationSelect
             alwaysVisible
             label={t('organisation.sees')}
-            none={t('organisation.seesAll')}
+            emptyLabel={t('organisation.seesAll')}
             {...form.field('scope')}
           />
         )}
@@ -130,7 +130,7 @@ export function CreateOperatorDialog({ opened, onClose }: { opened: boolean; onC
       <RolePicker {...form.field('roles')} />
       <OrganisationSelect
         label={t('organisation.sees')}
-        none={t('organisation.seesAll')}
+        emptyLabel={t('organisation.seesAll')}
         {...form.field('organisation')}
       />
     </FormDialog>
@@ -145,7 +145,7 @@ function InitialPassword({ id, password }: { id: string; password: string }) {
       <Notice tone="calm" title={t('operators.onceTitle', { id })}>
         {t('operators.onceText')}
       </Notice>
-      <RevealedSecret password={password} />
+      <RevealedSecret secret={password} />
     </Stack>
   );
 }

@@ -23,11 +23,17 @@ import { RowMenu } from '#ui/components/row-menu.tsx';
 import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialogs.tsx';
 import { permissionText } from './roles.ts';
 
-const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
+const formatRoles = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
   [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
 
 const isPasswordExpired = ({ passwordExpiresAtMs = Infinity }: { passwordExpiresAtMs?: number }): boolean =>
   passwordExpiresAtMs <= Date.now();
+
+function getAccountStatus(operator: OperatorRow) {
+  if (!operator.enabled) return { labelKey: 'operators.disabled', tone: 'none' } as const;
+  if (isPasswordExpired(operator)) return { labelKey: 'operators.passwordExpired', tone: 'warn' } as const;
+  return { labelKey: 'operators.enabled', tone: 'good' } as const;
+}
 
 export function OperatorsPage() {
   const { t } = useTranslation();
@@ -57,7 +63,7 @@ export function OperatorsPage() {
             columns={[
               { label: t('operators.id'), value: (row) => row.id },
               { label: t('operators.name'), value: (row) => row.name },
-              { label: t('operators.roles'), value: (row) => rolesText(row, t), filter: true },
+              { label: t('operators.roles'), value: (row) => formatRoles(row, t), filter: true },
               {
                 label: t('organisations.owner'),
                 value: (row) => row.organisation && organisationName(row.organisation, t),
@@ -65,15 +71,8 @@ export function OperatorsPage() {
               },
               badgeColumn(
                 t('list.state'),
-                (row) =>
-                  t(
-                    !row.enabled
-                      ? 'operators.disabled'
-                      : isPasswordExpired(row)
-                        ? 'operators.passwordExpired'
-                        : 'operators.enabled',
-                  ),
-                (row) => (!row.enabled ? 'none' : isPasswordExpired(row) ? 'warn' : 'good'),
+                (row) => t(getAccountStatus(row).labelKey),
+                (row) => getAccountStatus(row).tone,
               ),
             ]}
             rowKey={(row) => row.id}
@@ -101,6 +100,7 @@ function OperatorMenu({
 }) {
   const { t } = useTranslation();
   const { data: organisations = [] } = useQuery(trpc.organisations.list.queryOptions());
+  const toggleKey = operator.enabled ? 'operators.disable' : 'operators.enable';
   return (
     <RowMenu<OperatorChange['kind']>
       label={t('operators.menu', { id: operator.id })}
@@ -119,15 +119,7 @@ function OperatorMenu({
           dangerous: operator.enabled,
         },
       ]}
-      getLabel={(kind) =>
-        t(
-          kind === 'enabled'
-            ? operator.enabled
-              ? 'operators.disable'
-              : 'operators.enable'
-            : `operators.${kind}`,
-        )
-      }
+      getLabel={(kind) => t(kind === 'enabled' ? toggleKey : `operators.${kind}`)}
       onAction={(kind) => onChange({ kind, operator })}
     />
   );

@@ -33,9 +33,9 @@ export function OrganisationsPage() {
   const can = useCan();
   const query = useQuery(trpc.organisations.list.queryOptions());
   const [pending, setPending] = useState<PendingAction | null>(null);
-  const foreignDomains = (name: string): string[] =>
+  const getOtherDomains = (name: string): string[] =>
     query.data?.flatMap((row) => (row.name === name ? [] : row.domains)) ?? [];
-  const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
+  const describeRules = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
   const createButtonSpec = (
     action: PendingAction['action'],
     name: string,
@@ -48,7 +48,7 @@ export function OrganisationsPage() {
   });
   const names = query.data?.map(({ name }) => name) ?? [];
   const rowButtons = ({ name, needsIsolation }: Organisation): RowButtonSpec[] => [
-    createButtonSpec('giveDomain', name, foreignDomains(name).length > 0),
+    createButtonSpec('giveDomain', name, getOtherDomains(name).length > 0),
     {
       label: t('organisations.assignList.action'),
       shown: names.length > 1 && can('organisations.assignList'),
@@ -106,7 +106,7 @@ export function OrganisationsPage() {
                       </Group>
                     ),
                 },
-                { label: t('organisation.whoseRules'), value: rulesText, filter: true },
+                { label: t('organisation.whoseRules'), value: describeRules, filter: true },
                 { label: t('operators.title'), value: (row) => row.operators.join(', ') },
                 {
                   label: t('organisations.lists'),
@@ -121,7 +121,7 @@ export function OrganisationsPage() {
         )}
       </QueryResult>
       {pending && (
-        <ActionDialog {...pending} domains={foreignDomains(pending.name)} onClose={() => setPending(null)} />
+        <ActionDialog {...pending} domains={getOtherDomains(pending.name)} onClose={() => setPending(null)} />
       )}
     </>
   );

@@ -47,7 +47,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
       oldestMs === undefined ? t('figure.justNow') : t('figure.oldest', { date: formatDate(oldestMs) });
     return { value: total, tone: 'warn', note };
   };
-  const formatOfTotal = (part: number, { outgoing }: Summary): string =>
+  const formatPartOfTotal = (part: number, { outgoing }: Summary): string =>
     t('counts.ofTotal', { part: formatNumber(part), total: formatNumber(outgoing.total) });
   return (
     <div className="sg-key-figures">
@@ -58,7 +58,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
         toFigure={(data) => ({
           value: formatShare(data.outgoing),
           tone: 'none',
-          note: formatOfTotal(data.outgoing.encrypted, data),
+          note: formatPartOfTotal(data.outgoing.encrypted, data),
         })}
       />
       <KeyFigure
@@ -112,11 +112,12 @@ interface KeyFigureProps<Data> {
 function KeyFigure<Data>({ name, query, link, toFigure }: KeyFigureProps<Data>) {
   const { t } = useTranslation();
   if (!query.isEnabled) return null;
-  const { value, tone, note }: FigureValue = query.error
-    ? { value: '–', tone: 'bad', note: t('figure.failed') }
-    : query.data === undefined
-      ? { value: '–', tone: 'none', note: t('loading') }
-      : toFigure(query.data);
+  const getFigure = (): FigureValue => {
+    if (query.error) return { value: '–', tone: 'bad', note: t('figure.failed') };
+    if (query.data === undefined) return { value: '–', tone: 'none', note: t('loading') };
+    return toFigure(query.data);
+  };
+  const { value, tone, note } = getFigure();
   return (
     <Link {...link}>
       <Figure name={name} value={value}>

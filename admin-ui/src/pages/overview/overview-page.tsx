@@ -81,7 +81,7 @@ export function OverviewPage() {
   );
 }
 
-/** Active alerts have their own banners, each of which names its problem. */
+/** The overall status. Active alerts are left out, because they have their own banners. */
 function Health({ overview: { status, alarms: alerts } }: { overview: Overview }) {
   const { t } = useTranslation();
   const demoNote = status.tryOut ? t('overview.tryOut') : undefined;

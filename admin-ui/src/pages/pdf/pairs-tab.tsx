@@ -35,7 +35,7 @@ export function PairsTab() {
   );
 }
 
-/** With `address`, the section of a user's page: the pairs in which it is the sender or the recipient. */
+/** With `address`, as on a user's page, lists only the pairs with that sender or recipient. */
 export function PairsTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const [selection, setSelection] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
@@ -218,7 +218,7 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
       <Dialog opened={password !== null} onClose={close} title={t('pdf.passwordOf', { recipient })}>
         <Stack>
           <Notice tone="calm">{t('pdf.shownText')}</Notice>
-          <RevealedSecret password={password ?? ''} />
+          <RevealedSecret secret={password ?? ''} />
         </Stack>
       </Dialog>
     </>

@@ -27,18 +27,18 @@ import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
 /** The logo, colour and texts of one mail domain. An empty field uses the built-in text. */
-function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
+function TemplateForm({ domain, savedTemplate }: { domain: string; savedTemplate: PdfTemplate | null }) {
   const { t } = useTranslation();
   const can = useCan();
-  const form = useForm(own ?? EMPTY_TEMPLATE);
+  const form = useForm(savedTemplate ?? EMPTY_TEMPLATE);
   const draft = form.values;
   const [language, setLanguage] = useState<MailLanguage>('en');
-  const effects = {
+  const actionOptions = {
     success: t('pdf.template.saved'),
     invalidates: [trpc.pdf.templates, trpc.notices.templates],
   };
-  const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), effects);
-  const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), effects);
+  const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), actionOptions);
+  const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), actionOptions);
   const setText = (name: TextName, text: string): void =>
     form.setValues({ texts: { ...draft.texts, [language]: { ...draft.texts[language], [name]: text } } });
   return (
@@ -72,7 +72,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
           {can('pdf.setTemplate') && (
             <Group>
               <Button {...actionProps(save)}>{t('pdf.template.save')}</Button>
-              {own !== null && (
+              {savedTemplate !== null && (
                 <SecondaryButton {...actionProps(remove)}>{t('pdf.template.remove')}</SecondaryButton>
               )}
             </Group>
@@ -147,7 +147,7 @@ export function TemplatesTab() {
       title={t('pdf.template.title')}
       source={trpc.pdf.templates}
       load={() => api.pdf.templates.query()}
-      renderForm={(domain, own) => <TemplateForm domain={domain} own={own} />}
+      renderForm={(domain, savedTemplate) => <TemplateForm domain={domain} savedTemplate={savedTemplate} />}
     />
   );
 }

@@ -64,26 +64,26 @@ export function DraftComparison({ version }: { version: number }) {
 
 export function ComparisonResult({ query }: { query: UseQueryResult<Comparison> }) {
   const { t } = useTranslation();
+  const placeholder = query.isLoading ? (
+    <Group gap="xs">
+      <Loader size="xs" aria-hidden />
+      <Hint>{t('compare.running')}</Hint>
+    </Group>
+  ) : (
+    <Notice tone="warn" title={t('compare.failed')}>
+      {query.error ? errorText(query.error, t) : t('error.forbidden')}
+    </Notice>
+  );
   return (
     <Stack gap="sm" aria-live="polite">
-      {query.data ? (
-        <Findings comparison={query.data} />
-      ) : query.isLoading ? (
-        <Group gap="xs">
-          <Loader size="xs" aria-hidden />
-          <Hint>{t('compare.running')}</Hint>
-        </Group>
-      ) : (
-        <Notice tone="warn" title={t('compare.failed')}>
-          {query.error ? errorText(query.error, t) : t('error.forbidden')}
-        </Notice>
-      )}
+      {query.data ? <Findings comparison={query.data} /> : placeholder}
     </Stack>
   );
 }
 
 const GROUPS_SHOWN = 3; // So that the warnings stay in view in the dialog.
 
+/** Translation keys for the server's markers of data that was not recorded with a message. */
 const UNKNOWN_REASON_KEYS: Readonly<Record<string, string>> = {
   '*': 'compare.older',
   '*content': 'compare.notSearched',

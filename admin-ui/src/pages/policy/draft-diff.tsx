@@ -62,10 +62,16 @@ function diffLines(before: string, after: string): DiffLine[] {
   const removed = a.slice(head, a.length - tail);
   const added = b.slice(head, b.length - tail);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
-  const middle = changes?.flatMap((change) =>
-    markAs(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
-  ) ?? [...markAs('removed', removed), ...markAs('added', added)];
-  return [...markAs('same', a.slice(0, head)), ...middle, ...markAs('same', a.slice(a.length - tail))];
+  const middle = changes?.flatMap((change) => {
+    if (change.added) return toDiffLines('added', change.value);
+    return toDiffLines(change.removed ? 'removed' : 'same', change.value);
+  }) ?? [...toDiffLines('removed', removed), ...toDiffLines('added', added)];
+  return [
+    ...toDiffLines('same', a.slice(0, head)),
+    ...middle,
+    ...toDiffLines('same', a.slice(a.length - tail)),
+  ];
 }
 
-const markAs = (kind: DiffLine['kind'], lines: string[]): DiffLine[] => lines.map((text) => ({ kind, text }));
+const toDiffLines = (kind: DiffLine['kind'], lines: string[]): DiffLine[] =>
+  lines.map((text) => ({ kind, text }));

@@ -46,7 +46,7 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const [ruleSet, setRuleSet] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
   const scope = usePolicyScope();
   const form = useForm(EMPTY_MESSAGE);
-  const dryRun = useAction(() => explain(form.values, { ...scope, book: ruleSet }));
+  const dryRun = useAction(() => runDryRun(form.values, { ...scope, book: ruleSet }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
@@ -221,7 +221,7 @@ interface TestMessage {
 const KILOBYTE = 1024;
 const DEFAULT_SIZE_KB = 20;
 const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server's limit.
-const FIELD_CHARS_MAX = 1000; // Enough for the first field's name, and an mbox `From ` line before it.
+const SNIFF_BYTES = 1000; // Enough for the first field's name, and an mbox `From ` line before it.
 
 const EMPTY_MESSAGE: TestMessage = {
   file: null,
@@ -241,7 +241,7 @@ const EMPTY_MESSAGE: TestMessage = {
   calendar: false,
 };
 
-async function explain(
+async function runDryRun(
   message: TestMessage,
   /** The rule set to evaluate. */
   target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
@@ -283,7 +283,7 @@ async function explain(
 
 /** A quick check that the file starts with a header field. The server validates it fully. */
 async function startsWithHeaderField(file: File): Promise<boolean> {
-  const start = await file.slice(0, FIELD_CHARS_MAX).text();
+  const start = await file.slice(0, SNIFF_BYTES).text();
   return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);
 }
 

@@ -9,6 +9,7 @@ import { Hint, StatusBadge } from '#ui/components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { describeCondition } from './editor/describe-rule.ts';
 
+/** The values are also translation keys under `dryRun`. */
 type Result = 'holds' | 'holdsNot' | 'undecided';
 
 const TONES = { holds: 'good', holdsNot: 'none', undecided: 'warn' } as const;
@@ -30,6 +31,11 @@ function ruleVerdict(matched: boolean, when: EvaluatedCondition, isMonitor = fal
   return matched ? 'matched' : 'notMatched';
 }
 
+function getRuleTone(matched: boolean, when: EvaluatedCondition) {
+  if (matched) return 'good';
+  return conditionResult(when) === 'holdsNot' ? 'none' : 'warn';
+}
+
 export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   const { t } = useTranslation();
   const { data: kinds } = useQuery(conditionKindsQuery);
@@ -38,10 +44,7 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
       {rules.map(({ rule, matched, when, isMonitor }) => (
         <details key={rule} open={matched || conditionResult(when) !== 'holdsNot'} className="sg-details">
           <summary>
-            <StatusBadge
-              tone={matched ? 'good' : conditionResult(when) === 'holdsNot' ? 'none' : 'warn'}
-              wraps
-            >
+            <StatusBadge tone={getRuleTone(matched, when)} wraps>
               {rule}: {t(`dryRun.${ruleVerdict(matched, when, isMonitor)}`)}
             </StatusBadge>
           </summary>
@@ -61,7 +64,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
   const tone = TONES[conditionResult(evaluated)];
   const result = t(`dryRun.${conditionResult(evaluated)}`);
   if ('condition' in evaluated) {
-    const { condition, saw: actual, sawCode } = evaluated;
+    const { condition, saw: actual, sawCode: actualCode } = evaluated;
     return (
       <List.Item>
         <StatusBadge tone={tone} wraps>
@@ -69,11 +72,9 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
-            {sawCode
-              ? resultText({ result: actual, resultCode: sawCode }, t)
-              : actual === ''
-                ? t('dryRun.sawNothing')
-                : t('dryRun.saw', { value: describeValue(actual, t) })}
+            {actualCode
+              ? resultText({ result: actual, resultCode: actualCode }, t)
+              : describeActual(actual, t)}
           </Hint>
         )}
       </List.Item>
@@ -93,6 +94,9 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
     </List.Item>
   );
 }
+
+const describeActual = (actual: string, t: TFunction): string =>
+  actual === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: describeValue(actual, t) });
 
 const KEYWORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 

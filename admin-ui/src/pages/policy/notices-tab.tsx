@@ -34,7 +34,7 @@ interface Templates {
 
 interface NoticeFormProps {
   readonly domain: string;
-  readonly own: Templates | null;
+  readonly domainTemplates: Templates | null;
   readonly inherited: Templates | null;
   readonly placeholders: NoticePlaceholders;
   readonly kind: NoticeKind;
@@ -45,14 +45,14 @@ interface NoticeFormProps {
 
 /** Edits the branding, and one notice in one language, next to a preview. An empty text uses the built-in one. */
 function NoticeForm(props: NoticeFormProps) {
-  const { domain, own, inherited, placeholders, kind, language, setKind, setLanguage } = props;
+  const { domain, domainTemplates, inherited, placeholders, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
   const can = useCan();
   const kinds = Object.keys(placeholders) as NoticeKind[];
   // A domain starts from the default templates, and keeps following each until it is edited.
   const [saved] = useState(() => ({
-    texts: own?.texts ?? inherited?.texts ?? emptyTemplate(kinds),
-    branding: own?.branding ?? inherited?.branding ?? EMPTY_TEMPLATE,
+    texts: domainTemplates?.texts ?? inherited?.texts ?? emptyTemplate(kinds),
+    branding: domainTemplates?.branding ?? inherited?.branding ?? EMPTY_TEMPLATE,
   }));
   const [draft, setDraft] = useState(saved.texts);
   const [branding, setBranding] = useState(saved.branding);
@@ -65,15 +65,15 @@ function NoticeForm(props: NoticeFormProps) {
     brandingProps.onChange({
       texts: { ...branding.texts, [language]: { ...branding.texts[language], footer } },
     });
-  const effects = {
+  const actionOptions = {
     success: t('notices.saved'),
     invalidates: [trpc.notices.templates, trpc.pdf.templates],
   };
   const save = useAction(async () => {
     if (isRebranded) await api.pdf.setTemplate.mutate({ domain, template: branding });
     if (draft !== saved.texts) await api.notices.setTemplate.mutate({ domain, template: draft });
-  }, effects);
-  const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), effects);
+  }, actionOptions);
+  const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), actionOptions);
   const { subject, text } = draft[language][kind] ?? { subject: '', text: '' };
   const update = (change: Partial<{ subject: string; text: string }>): void =>
     setDraft({
@@ -145,7 +145,7 @@ function NoticeForm(props: NoticeFormProps) {
           {can('notices.setTemplate') && (
             <Group>
               <Button {...actionProps(save)}>{t('notices.save')}</Button>
-              {own?.texts && (
+              {domainTemplates?.texts && (
                 <SecondaryButton {...actionProps(remove)}>{t('notices.remove')}</SecondaryButton>
               )}
             </Group>
@@ -197,10 +197,10 @@ export function NoticesTab() {
           title={t('notices.title')}
           source={trpc.notices.templates}
           load={loadTemplates}
-          renderForm={(domain, own, domainLanguage, inherited) => (
+          renderForm={(domain, domainTemplates, domainLanguage, inherited) => (
             <NoticeForm
               domain={domain}
-              own={own}
+              domainTemplates={domainTemplates}
               inherited={inherited}
               placeholders={placeholdersByKind}
               kind={kind}

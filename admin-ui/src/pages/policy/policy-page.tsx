@@ -25,7 +25,7 @@ import { PolicyScope } from './editor/policy-context.ts';
 import { AddRuleMenu, RulePanel, useRuleEditing } from './editor/rule-panel.tsx';
 import { SettingsTab } from './editor/settings-tab.tsx';
 import { SourceTab } from './editor/source-tab.tsx';
-import { type Draft, NO_RULES, useDraft } from './editor/use-draft.ts';
+import { type Draft, EMPTY_RULE_SET, useDraft } from './editor/use-draft.ts';
 import { NoticesTab } from './notices-tab.tsx';
 import {
   type DraftAction,
@@ -54,7 +54,7 @@ export function PolicyPage() {
       <PageHeader title={t('rules.title')} lead={t('rules.lead')} />
       <OrganisationSelect
         label={t('organisation.whoseRules')}
-        none={t('organisation.commonRules')}
+        emptyLabel={t('organisation.commonRules')}
         value={organisation ?? ''}
         onChange={(name) =>
           void navigate({ search: (search) => ({ ...search, organisation: name || undefined }) })
@@ -124,7 +124,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
   const workingDraft = isDraftShown || !hasChanges ? draft : null;
   const editableDraft = workingDraft?.isEditable ? workingDraft : null;
   const saved = (isDraftShown && state.draft) || state.published;
-  const ruleSet = workingDraft?.ruleSet ?? saved?.book ?? NO_RULES;
+  const ruleSet = workingDraft?.ruleSet ?? saved?.book ?? EMPTY_RULE_SET;
   const startAction = (name: DraftAction['name']): void => {
     if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
     else
@@ -155,7 +155,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
         {['rules', 'settings', 'yaml'].includes(tab) && (hasChanges || draft.isEditable) && (
           <Group gap="sm" mih={40}>
             {editableDraft && tab === 'rules' && <AddRuleMenu onAdd={editing.add} />}
-            {editableDraft && tab === 'rules' && !editing.open && (
+            {editableDraft && tab === 'rules' && !editing.openRule && (
               <AddContentTemplate draft={editableDraft} />
             )}
             {!state.draft?.schedule && !draft.isEdited && <UndoButton state={state} />}
@@ -189,7 +189,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
               state={state}
               rules={ruleSet.rules}
               draft={editableDraft}
-              openIndex={editing.open?.index}
+              openIndex={editing.openRule?.index}
               onOpen={editing.edit}
             />
             {ruleSet.stripAutomaticMessages && <Hint long>{t('stripAutomaticMessages.note')}</Hint>}
@@ -236,7 +236,7 @@ function Changes({
   return (
     <Stack gap="md">
       <Card title={t('ruleChanges.title')}>
-        <RuleChanges before={published?.book ?? NO_RULES} after={draft.ruleSet} />
+        <RuleChanges before={published?.book ?? EMPTY_RULE_SET} after={draft.ruleSet} />
       </Card>
       {saved && !draft.isEdited ? (
         <>

@@ -22,7 +22,7 @@ import { ComparisonResult, losesProtection, useComparison } from './draft-compar
 import { DraftDiff } from './draft-diff.tsx';
 import { MissingConversationRule } from './editor/conversations.tsx';
 import { usePolicyScope } from './editor/policy-context.ts';
-import { type Draft, NO_RULES } from './editor/use-draft.ts';
+import { type Draft, EMPTY_RULE_SET } from './editor/use-draft.ts';
 import { RuleChanges } from './rule-changes.tsx';
 
 /** An open dialog. It acts on the version that the operator saw, so the server rejects it if someone else has saved since. */
@@ -143,7 +143,10 @@ export function DraftDialog(props: DraftDialogProps) {
     return (
       <FormDialog {...dialog} size="lg" dangerous onSubmit={() => draft.overwrite(version)}>
         {draft.source === undefined ? (
-          <RuleChanges before={(state.draft ?? state.published)?.book ?? NO_RULES} after={draft.ruleSet} />
+          <RuleChanges
+            before={(state.draft ?? state.published)?.book ?? EMPTY_RULE_SET}
+            after={draft.ruleSet}
+          />
         ) : (
           <DraftDiff before={(state.draft ?? state.published)?.source ?? ''} after={draft.source} />
         )}
@@ -209,7 +212,7 @@ function PublishDialog({ state, action: { name, version }, onClose }: DraftDialo
       <Title order={3} size="h5">
         {t('ruleChanges.title')}
       </Title>
-      {draft && <RuleChanges before={published?.book ?? NO_RULES} after={draft.book} />}
+      {draft && <RuleChanges before={published?.book ?? EMPTY_RULE_SET} after={draft.book} />}
       {draft && <RuleSetNotes ruleSet={draft} />}
       {draft?.lacksConversationRule && <MissingConversationRule draft={null} />}
       <Title order={3} size="h5">
@@ -254,7 +257,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
                 <ConfigurationFindings check={check} />
                 <RuleSetNotes ruleSet={ruleSet} />
                 {ruleSet.lacksConversationRule && <MissingConversationRule draft={null} />}
-                <RuleChanges before={published?.book ?? NO_RULES} after={ruleSet.book} />
+                <RuleChanges before={published?.book ?? EMPTY_RULE_SET} after={ruleSet.book} />
               </>
             )
           }
@@ -267,11 +270,11 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
 type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
 
 /** Asks the gateway whether a recipient without a key can open what the rule set sends. */
-function useConfigurationCheck(book: AnalysedRuleSet['book'] | undefined) {
+function useConfigurationCheck(ruleSet: AnalysedRuleSet['book'] | undefined) {
   const scope = usePolicyScope();
   return useQuery({
-    queryKey: previewKey(trpc.policy.check, scope, book),
-    queryFn: book ? () => api.policy.check.mutate({ ...scope, book }) : skipToken,
+    queryKey: previewKey(trpc.policy.check, scope, ruleSet),
+    queryFn: ruleSet ? () => api.policy.check.mutate({ ...scope, book: ruleSet }) : skipToken,
     // The operator may have fixed a finding on another page since the dialog was last open.
     staleTime: 0,
     gcTime: 0,

@@ -7,8 +7,8 @@ import { Caption, Hint, LongText, StatusBadge, type Tone } from '#ui/components/
 import { isJsonEqual } from './editor/use-draft.ts';
 import { ActionChips, ConditionChips } from './rule-chips.tsx';
 
-const LISTED_MAX = 50;
-const ENTRIES_MAX = 20;
+const RULES_SHOWN_MAX = 50;
+const VALUES_SHOWN_MAX = 20;
 
 const TONES = {
   added: 'good',
@@ -44,9 +44,9 @@ function diffRules(before: readonly Rule[], after: readonly Rule[]): RuleChange[
       if (!previous) return [{ kind: rule.disabled ? 'disabled' : 'added', rule, position }];
       const isChanged = !isJsonEqual([previous.when, previous.passes], [rule.when, rule.passes]);
       const change = { rule, position, old: isChanged ? previous : undefined };
-      if (!previous.disabled !== !rule.disabled)
+      if (Boolean(previous.disabled) !== Boolean(rule.disabled))
         return [{ kind: rule.disabled ? 'disabled' : 'enabled', ...change }];
-      if (!previous.monitor !== !rule.monitor)
+      if (Boolean(previous.monitor) !== Boolean(rule.monitor))
         return [{ kind: rule.monitor ? 'monitored' : 'enforced', ...change }];
       if (moved.has(rule.name)) return [{ kind: 'moved', ...change }];
       return isChanged ? [{ kind: 'changed', ...change }] : [];
@@ -119,13 +119,13 @@ export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet
   const renderEntries = (side: string, values: readonly string[]) =>
     values.length > 0 && (
       <LongText>
-        {t(`ruleChanges.${side}`)}: {values.slice(0, ENTRIES_MAX).join(', ')}{' '}
-        {overflowNote(values, ENTRIES_MAX)}
+        {t(`ruleChanges.${side}`)}: {values.slice(0, VALUES_SHOWN_MAX).join(', ')}{' '}
+        {overflowNote(values, VALUES_SHOWN_MAX)}
       </LongText>
     );
   return (
     <ul className="sg-changes">
-      {rules.slice(0, LISTED_MAX).map(({ kind, rule, position, old }) => (
+      {rules.slice(0, RULES_SHOWN_MAX).map(({ kind, rule, position, old }) => (
         <li key={`${kind} ${position}`}>
           <StatusBadge tone={TONES[kind]} wraps>
             {t(`ruleChanges.${kind}`, { rule: rule.name, position })}
@@ -142,7 +142,7 @@ export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet
           <ActionChips rule={rule} />
         </li>
       ))}
-      {rules.length > LISTED_MAX && <li>{overflowNote(rules, LISTED_MAX)}</li>}
+      {rules.length > RULES_SHOWN_MAX && <li>{overflowNote(rules, RULES_SHOWN_MAX)}</li>}
       {settings.map(({ label, removed, added }) => (
         <li key={label}>
           <StatusBadge tone="calm" wraps>

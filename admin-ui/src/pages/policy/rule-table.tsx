@@ -30,7 +30,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Problems, StatusBadge } from '#ui/components/text.tsx';
 import { useConditionKinds } from './editor/condition-kinds.ts';
-import { chipsText, describeCondition, passChips } from './editor/describe-rule.ts';
+import { describeCondition, formatChips, passChips } from './editor/describe-rule.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
 import { uniqueName } from './editor/rule-templates.ts';
 import { withOptional } from './editor/shared-fields.tsx';
@@ -40,7 +40,7 @@ import { ActionChips, ConditionChips } from './rule-chips.tsx';
 interface Row {
   readonly rule: Rule;
   readonly index: number;
-  /** The name, unless the edits use it twice. */
+  /** The rule's name, prefixed with its index if the name is a duplicate. */
   readonly key: string;
 }
 
@@ -77,26 +77,28 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
   const kinds = useConditionKinds();
   const scope = usePolicyScope();
   const hits = useHits(state);
-  const [linked] = useState(getLinkedRule);
+  const [linkedRule] = useState(getLinkedRule);
   const [moved, setMoved] = useState<{ rule: string; position: number } | null>(null);
   const rows = toRows(rules);
   const publishedNames = new Set(state.published?.book.rules.map(({ name }) => name));
-  const openKey = rows[openIndex ?? -1]?.key ?? linked;
+  const openKey = rows[openIndex ?? -1]?.key ?? linkedRule;
   const update = (change: (current: Rule[]) => Rule[]): void =>
     draft?.change((ruleSet) => ({ ...ruleSet, rules: change(ruleSet.rules) }));
   const move = ({ rule, index }: Row, to: number): void => {
     update((current) => current.toSpliced(index, 1).toSpliced(to, 0, rule));
     setMoved({ rule: rule.name, position: to + 1 });
   };
-  const stateLabel = ({ disabled, monitor }: Rule): string =>
-    t(disabled ? 'rules.off' : monitor ? 'monitorRule.label' : 'rules.on');
+  const stateLabel = ({ disabled, monitor }: Rule): string => {
+    if (disabled) return t('rules.off');
+    return t(monitor ? 'monitorRule.label' : 'rules.on');
+  };
   const columns: Column<Row>[] = [
     {
       label: t('rules.column.rule'),
       value: ({ rule }) => rule.name,
       width: '19%',
       render: ({ rule, index }) => (
-        <span className="sg-rule-name" ref={rule.name === linked ? scrollIntoView : undefined}>
+        <span className="sg-rule-name" ref={rule.name === linkedRule ? scrollIntoView : undefined}>
           <span>{index + 1}.</span> <b>{rule.name}</b>
         </span>
       ),
@@ -132,7 +134,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
     {
       label: t('rules.then'),
       width: '30%',
-      value: ({ rule }) => rule.passes.map((pass) => chipsText(passChips(pass, t))).join(' / '),
+      value: ({ rule }) => rule.passes.map((pass) => formatChips(passChips(pass, t))).join(' / '),
       render: ({ rule }) => <ActionChips rule={rule} brief={draft !== null} />,
     },
     ...hits.columns,
@@ -147,7 +149,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
         columns={columns}
         rowKey={({ key }) => key}
         openKey={openKey}
-        followKey={openIndex === undefined ? (moved?.rule ?? linked) : openKey}
+        followKey={openIndex === undefined ? (moved?.rule ?? linkedRule) : openKey}
         {...(draft && { onOpen: ({ index }: Row) => onOpen(index) })}
         empty={<EmptyList icon={IconListDetails} topic="rules.none" />}
         rowActions={(row) => (
@@ -156,7 +158,13 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
               <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
             )}
             {draft && (
-              <RuleTools row={row} lastIndex={rules.length - 1} move={move} update={update} onOpen={onOpen} />
+              <RuleActions
+                row={row}
+                lastIndex={rules.length - 1}
+                move={move}
+                update={update}
+                onOpen={onOpen}
+              />
             )}
           </>
         )}
@@ -169,7 +177,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
 const scrollIntoView = (element: HTMLElement | null): void =>
   void element?.scrollIntoView({ block: 'center' });
 
-/** The column of hit counts, if the operator may see them, and what is missing from it. */
+/** The column of hit counts, if the operator may see them, and a warning if counts are missing. */
 function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning: string | null } {
   const { t } = useTranslation();
   const can = useCan();
@@ -184,8 +192,9 @@ function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning:
   /** The messages that the rule decided, then those that it matched in monitor mode. */
   const hitCounts = ({ name, monitor }: Rule) => {
     const hits = byRule.get(name);
-    const counts = hits && [{ ...hits, effect: null }, ...((monitor && hits.monitored) || [])];
-    return counts?.filter(({ messages }) => messages > 0);
+    if (!hits) return undefined;
+    const monitored = monitor ? (hits.monitored ?? []) : [];
+    return [{ ...hits, effect: null }, ...monitored].filter(({ messages }) => messages > 0);
   };
   const column: Column<Row> = {
     label: t('rules.column.hits'),
@@ -221,7 +230,7 @@ function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning:
   return { columns: isEnabled ? [column] : [], warning: error ? t('rules.hitsFailed') : unreachableWarning };
 }
 
-interface RuleToolsProps {
+interface RuleActionsProps {
   readonly row: Row;
   /** The index of the last rule. */
   readonly lastIndex: number;
@@ -230,7 +239,7 @@ interface RuleToolsProps {
   onOpen(index: number): void;
 }
 
-function RuleTools({ row, lastIndex, move, update, onOpen }: RuleToolsProps) {
+function RuleActions({ row, lastIndex, move, update, onOpen }: RuleActionsProps) {
   const { t } = useTranslation();
   const { rule, index } = row;
   const label = (tool: string): string => t(`rules.tool.${tool}`, { rule: rule.name });

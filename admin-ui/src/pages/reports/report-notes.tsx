@@ -19,7 +19,7 @@ export function formatShare(counts: Counts): string {
   return (percent / 100).toLocaleString(locale(), { style: 'percent', maximumFractionDigits: 1 });
 }
 
-export const gapTexts = (gaps: Summary['gaps'], t: TFunction): string[] =>
+export const describeGaps = (gaps: Summary['gaps'], t: TFunction): string[] =>
   gaps.map(({ kind, gateway, fromMs, untilMs }) =>
     t(`counts.gap.${kind}`, { gateway, from: formatDateTime(fromMs), until: formatDateTime(untilMs) }),
   );
@@ -29,7 +29,7 @@ export function GapNotice({ gaps }: Pick<Summary, 'gaps'>) {
   if (gaps.length === 0) return null;
   return (
     <Notice tone="warn" title={t('counts.incomplete')}>
-      {gapTexts(gaps, t).join(' ')}
+      {describeGaps(gaps, t).join(' ')}
     </Notice>
   );
 }

@@ -16,7 +16,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { Caption, Hint } from '#ui/components/text.tsx';
 import { EmailCard } from './email-card.tsx';
-import { formatShare, GapNotice, gapTexts, percentEncrypted } from './report-notes.tsx';
+import { describeGaps, formatShare, GapNotice, percentEncrypted } from './report-notes.tsx';
 import { TrafficCard } from './traffic-card.tsx';
 import './reports.css';
 
@@ -37,7 +37,7 @@ const METHODS = [
 const RARE_METHODS: readonly string[] = ['sender', 'verifiedTls', 'tlsUnknown'];
 const route = getRouteApi('/reports');
 
-const monthOption = (month: string) => ({
+const toMonthOption = (month: string) => ({
   value: month,
   label: new Date(`${month}-01`).toLocaleDateString(locale(), {
     month: 'long',
@@ -71,7 +71,7 @@ export function ReportsPage() {
               <Group align="flex-end" gap="sm">
                 <SelectField
                   label={t('reports.month')}
-                  data={[...new Set([...report.months, report.month])].map(monthOption)}
+                  data={[...new Set([...report.months, report.month])].map(toMonthOption)}
                   value={search.month ?? report.month}
                   onChange={select('month')}
                 />
@@ -84,7 +84,7 @@ export function ReportsPage() {
                 {can('organisations.list') && (
                   <OrganisationSelect
                     label={t('reports.organisation')}
-                    none={t('reports.allOrganisations')}
+                    emptyLabel={t('reports.allOrganisations')}
                     value={search.organisation ?? ''}
                     onChange={select('organisation')}
                   />
@@ -98,7 +98,7 @@ export function ReportsPage() {
           )}
         </QueryResult>
       )}
-      {can('reports.recipients') && <EmailCard month={query.data && monthOption(query.data.month)} />}
+      {can('reports.recipients') && <EmailCard month={query.data && toMonthOption(query.data.month)} />}
       {can('mails.flow') && <TrafficCard />}
     </>
   );
@@ -162,7 +162,7 @@ function DomainTable({ report }: { report: Report }) {
       rows={report.rows}
       columns={columns}
       rowKey={({ direction, domain }) => JSON.stringify([direction, domain])}
-      truncationNote={gapTexts(report.gaps, t).join(' ')}
+      truncationNote={describeGaps(report.gaps, t).join(' ')}
       empty={<EmptyList icon={IconChartBar} topic="reports.none" />}
     />
   );

@@ -85,11 +85,11 @@ export function DelegatesTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const [appointing, setAppointing] = useState(false);
-  const isUser = (other: string): boolean =>
+  const matchesAddress = (other: string): boolean =>
     address === undefined || other.toLowerCase() === address.toLowerCase();
   const query = useQuery(
     trpc.deputies.list.queryOptions(undefined, {
-      select: (rows) => rows.filter((row) => isUser(row.address) || isUser(row.deputy)),
+      select: (rows) => rows.filter((row) => matchesAddress(row.address) || matchesAddress(row.deputy)),
     }),
   );
   const appointButton = can('deputies.appoint') && (

@@ -97,7 +97,7 @@ function AddDomainDialog({ onClose }: { onClose(): void }) {
         required
         data-autofocus
       />
-      <OrganisationSelect label={t('organisations.owner')} none="" {...form.field('organisation')} />
+      <OrganisationSelect label={t('organisations.owner')} emptyLabel="" {...form.field('organisation')} />
     </FormDialog>
   );
 }

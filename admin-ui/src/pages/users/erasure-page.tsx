@@ -127,6 +127,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
   const { address, isPossible: canErase, goes: toErase, remains, otherAddresses, waiting } = preview;
+  // `silent` lists the gateways that did not respond, and so may have undelivered messages too.
   const mayHaveUndelivered = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });

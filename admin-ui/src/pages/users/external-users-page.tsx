@@ -32,7 +32,7 @@ export function ExternalUsersPage() {
   const { search } = route.useSearch();
   const [filter, setFilter] = useRestoredState('filter', '');
   const sources = SOURCES.filter(({ requires }) => can(requires)).map(({ name }) => name);
-  const having = sources.find((name) => name === filter) ?? null;
+  const sourceFilter = sources.find((name) => name === filter) ?? null;
   const sourceColumn = (name: (typeof sources)[number]): Column<ExternalUserRow> => ({
     label: t(`externalUsers.source.${name}`),
     order: name,
@@ -55,7 +55,7 @@ export function ExternalUsersPage() {
         name={t('externalUsers.title')}
         placeholder={t('externalUsers.placeholder')}
         initialSearch={search}
-        pageQuery={(request) => trpc.externalUsers.list.queryOptions({ ...request, having })}
+        pageQuery={(request) => trpc.externalUsers.list.queryOptions({ ...request, having: sourceFilter })}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           {
@@ -75,7 +75,9 @@ export function ExternalUsersPage() {
             onChange={setFilter}
           />
         }
-        empty={having === null ? <EmptyList icon={IconAddressBook} topic="externalUsers.none" /> : undefined}
+        empty={
+          sourceFilter === null ? <EmptyList icon={IconAddressBook} topic="externalUsers.none" /> : undefined
+        }
       />
     </>
   );

@@ -36,11 +36,11 @@ export function UserDialog({ task, onClose }: { task: UserTask | null; onClose()
   const [address = ''] = task.addresses;
   if (task.action === 'enroll') return <EnrollDialog address={address} onClose={onClose} />;
   if (task.action === 'createKeys') return <CreateKeysDialog address={address} onClose={onClose} />;
-  return <WithdrawDialog addresses={task.addresses} onClose={onClose} />;
+  return <RemoveUsersDialog addresses={task.addresses} onClose={onClose} />;
 }
 
 /** A user who cannot be removed does not stop the others. */
-function WithdrawDialog({ addresses, onClose }: { addresses: readonly string[]; onClose(): void }) {
+function RemoveUsersDialog({ addresses, onClose }: { addresses: readonly string[]; onClose(): void }) {
   const { t } = useTranslation();
   const values = { count: addresses.length, address: addresses[0] };
   async function withdraw(reason: string): Promise<void> {

@@ -185,6 +185,11 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
 }
 
 /** Statistics on webmail accounts and mailbox contents. */
+/** The accounts whose users have not chosen a password yet. */
+function countWaiting(byState: Readonly<Record<WebmailAccountRow['state'], number>>): number {
+  return byState.told + byState.invited; // legacy name
+}
+
 function WebmailFigures() {
   const { t } = useTranslation();
   const formatPercent = (part: number, total: number): string =>
@@ -195,7 +200,7 @@ function WebmailFigures() {
       {({ byState, items, itemsBytes, letters: messages, readWithinDay, answered: repliedTo }) => (
         <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
-          <Figure name={t('webmail.figure.waiting')} value={byState.told + byState.invited} />
+          <Figure name={t('webmail.figure.waiting')} value={countWaiting(byState)} />
           <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
           <Figure
             name={t('webmail.figure.bytes')}
@@ -225,10 +230,11 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
     if (address === null) return;
     if (action === 'reset' && toSender) {
       const { sender } = await api.webmail.resetForSender.mutate({ address, reason });
-      return void toast(t('webmail.toSender.done', { sender }));
+      toast(t('webmail.toSender.done', { sender }));
+      return;
     }
-    const call = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
-    const { password } = await call.mutate({ address, reason });
+    const procedure = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
+    const { password } = await procedure.mutate({ address, reason });
     setNewPassword({ address, password });
   };
   return (
@@ -259,7 +265,7 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
       >
         <Stack>
           <Notice tone="calm">{t('webmail.shownText')}</Notice>
-          <RevealedSecret password={newPassword?.password ?? ''} />
+          <RevealedSecret secret={newPassword?.password ?? ''} />
         </Stack>
       </Dialog>
     </>
@@ -267,8 +273,8 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
 }
 
 const CHANGES = {
-  close: { call: api.webmail.close, done: 'webmail.closed' },
-  secondStep: { call: api.webmail.removeSecondStep, done: 'webmail.secondStepRemoved' },
+  close: { procedure: api.webmail.close, successKey: 'webmail.closed' },
+  secondStep: { procedure: api.webmail.removeSecondStep, successKey: 'webmail.secondStepRemoved' },
 } as const;
 
 interface ChangeDialogProps {
@@ -288,8 +294,8 @@ function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
       explanation={t(`webmail.explain.${action}`, { address })}
       dangerous
       onClose={onClose}
-      onConfirm={async (reason) => address && CHANGES[action].call.mutate({ address, reason })}
-      success={t(CHANGES[action].done, { address })}
+      onConfirm={async (reason) => address && CHANGES[action].procedure.mutate({ address, reason })}
+      success={t(CHANGES[action].successKey, { address })}
       invalidates={[...WEBMAIL_QUERIES, ...AUDIT_QUERIES]}
     />
   );

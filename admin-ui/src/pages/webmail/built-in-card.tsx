@@ -16,7 +16,11 @@ import { ButtonLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { RestartNotice, useFollowChange, useSettings } from '#ui/pages/system/settings/settings-change.tsx';
+import {
+  RestartNotice,
+  useSettings,
+  useTrackSettingsChange,
+} from '#ui/pages/system/settings/settings-change.tsx';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 type Status = Awaited<ReturnType<typeof api.webmail.builtIn.query>>;
@@ -76,7 +80,7 @@ function SettingsRestart() {
 function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const policy = useWebmailPolicy().data;
   const form = useForm({ url: '', address: status.address, port: status.port, behindTls: status.behindTls });
   const needsUrl = policy?.url === null && can('webmail.setPolicy');
@@ -86,7 +90,7 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
     // The URL comes first, because the admin server restarts with the new settings.
     if (needsUrl && url.trim() !== '')
       await api.webmail.setPolicy.mutate({ policy: { ...policy, url: url.trim() }, reason });
-    await followChange(await api.webmail.enable.mutate({ address: address.trim(), port, behindTls, reason }));
+    await trackChange(await api.webmail.enable.mutate({ address: address.trim(), port, behindTls, reason }));
   }
 
   return (
@@ -125,7 +129,7 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
 
 function DisableDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const [force, setForce] = useState(false);
   const servers = useWebmailServers().data ?? [];
   const isLast = servers.every(({ isBuiltIn }) => isBuiltIn);
@@ -135,7 +139,7 @@ function DisableDialog({ onClose }: { onClose(): void }) {
       {...dialogTexts(t, 'webmail.builtIn.disable')}
       dangerous
       onClose={onClose}
-      onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(followChange)}
+      onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(trackChange)}
       invalidates={WEBMAIL_QUERIES}
     >
       {isLast && hasMailboxes && <Notice tone="warn">{t('webmail.builtIn.onlyCopy')}</Notice>}

@@ -41,7 +41,7 @@ export function ContactTab() {
             <Surface title={t('contact.urls')}>
               <Stack gap="xs">
                 {urls.map((url) => (
-                  <RevealedSecret key={url} password={url} />
+                  <RevealedSecret key={url} secret={url} />
                 ))}
               </Stack>
             </Surface>

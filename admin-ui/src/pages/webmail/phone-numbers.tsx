@@ -159,8 +159,8 @@ function ImportDialog({ onClose }: { onClose(): void }) {
           tone={rejected.length > 0 ? 'warn' : 'calm'}
           title={t('sms.numbers.preview', { imported, known, rejected: rejected.length })}
         >
-          {rejected.slice(0, REJECTIONS_SHOWN).map(({ line, why }) => (
-            <div key={line}>{t('sms.numbers.line', { line, why })}</div>
+          {rejected.slice(0, REJECTIONS_SHOWN).map(({ line, why: reason }) => (
+            <div key={line}>{t('sms.numbers.line', { line, why: reason })}</div>
           ))}
         </Notice>
       )}

@@ -115,8 +115,9 @@ function ServerHealth({
         t('webmail.health.free', { size: formatBytes(counts.freeBytes) }),
       ]
     : [];
-  const others = servers.filter((other) => other.name !== name && other.health?.problem === null);
-  const isInSync = others.every((other) => health.hasAllOf?.includes(other.name));
+  const healthyPeers = servers.filter((other) => other.name !== name && other.health?.problem === null);
+  // `hasAllOf` names the servers whose data this one has fully replicated.
+  const isInSync = healthyPeers.every((other) => health.hasAllOf?.includes(other.name));
   return (
     <>
       {problem === null ? (
@@ -126,7 +127,7 @@ function ServerHealth({
           {t(`webmail.problem.${problem.kind}`, { text: problem.text })}
         </StatusBadge>
       )}
-      {problem === null && behindSinceMs === null && others.length > 0 && (
+      {problem === null && behindSinceMs === null && healthyPeers.length > 0 && (
         <StatusBadge tone={isInSync ? 'good' : 'calm'}>
           {t(isInSync ? 'webmail.health.inSync' : 'webmail.health.copying')}
         </StatusBadge>

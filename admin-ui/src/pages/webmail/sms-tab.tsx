@@ -60,14 +60,14 @@ function toProvider({ kind, url, body, headers, user, successText, to, from, sub
   };
 }
 
-const countryCode = (text: string): string => text.trim().replace(/^(?:\+|00)/, '');
+const parseCountryCode = (text: string): string => text.trim().replace(/^(?:\+|00)/, '');
 
 function save(values: Values, reason: string): Promise<unknown> {
   const { directoryAttribute, perDay, perNumberPerHour } = values;
   const settings = {
     provider: toProvider(values),
-    defaultCountry: countryCode(values.defaultCountry) || null,
-    countries: splitList(values.countries).map(countryCode),
+    defaultCountry: parseCountryCode(values.defaultCountry) || null,
+    countries: splitList(values.countries).map(parseCountryCode),
     directoryAttribute,
     perDay,
     perNumberPerHour,
@@ -79,7 +79,7 @@ export function SmsTab() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery(trpc.sms.settings.queryOptions());
-  /** Clears the secret from the form, also if nothing else has changed. */
+  /** Remounts the form after a save, which clears the secret even if nothing else has changed. */
   const [saveCount, setSaveCount] = useState(0);
   return (
     <>
@@ -115,7 +115,7 @@ export function SmsTab() {
 
 type TextName = { [Name in keyof Values]: string extends Values[Name] ? Name : never }[keyof Values];
 
-function SmsText({
+function SmsTextField({
   form,
   name,
   example,
@@ -151,18 +151,22 @@ function ProviderFields({ form, hasSecret }: { form: Form<Values>; hasSecret: bo
       />
       {kind === 'mail' && (
         <>
-          <SmsText form={form} name="to" example="{digits}@sms.example.net" />
-          <SmsText form={form} name="from" example="sms@example.org" />
-          <SmsText form={form} name="subject" />
+          <SmsTextField form={form} name="to" example="{digits}@sms.example.net" />
+          <SmsTextField form={form} name="from" example="sms@example.org" />
+          <SmsTextField form={form} name="subject" />
         </>
       )}
       {kind !== 'mail' && kind !== 'none' && (
         <>
-          <SmsText form={form} name="url" example="https://sms.example.net/send?to={number}&text={text}" />
-          {kind !== 'get' && <SmsText form={form} name="body" example={BODY_EXAMPLES[kind]} multiline />}
-          <SmsText form={form} name="headers" example="Authorization: Bearer {secret}" multiline />
-          <SmsText form={form} name="successText" />
-          <SmsText form={form} name="user" />
+          <SmsTextField
+            form={form}
+            name="url"
+            example="https://sms.example.net/send?to={number}&text={text}"
+          />
+          {kind !== 'get' && <SmsTextField form={form} name="body" example={BODY_EXAMPLES[kind]} multiline />}
+          <SmsTextField form={form} name="headers" example="Authorization: Bearer {secret}" multiline />
+          <SmsTextField form={form} name="successText" />
+          <SmsTextField form={form} name="user" />
         </>
       )}
       {kind !== 'none' && (
@@ -181,8 +185,8 @@ function LimitFields({ form }: { form: Form<Values> }) {
   const { t } = useTranslation();
   return (
     <PolicySection title={t('sms.limits')}>
-      <SmsText form={form} name="countries" example="+41, +49" />
-      <SmsText form={form} name="defaultCountry" example="+41" />
+      <SmsTextField form={form} name="countries" example="+41, +49" />
+      <SmsTextField form={form} name="defaultCountry" example="+41" />
       <SchemaFields
         form={form}
         inputs={INPUTS.sms.set.settings}
@@ -190,7 +194,7 @@ function LimitFields({ form }: { form: Form<Values> }) {
         description={t('sms.help.limit')}
         names={['perNumberPerHour', 'perDay']}
       />
-      <SmsText form={form} name="directoryAttribute" />
+      <SmsTextField form={form} name="directoryAttribute" />
     </PolicySection>
   );
 }

@@ -101,7 +101,7 @@ function CreateDialog({ days, onClose }: { days: number; onClose(): void }) {
       renderResult={({ url }, close) => (
         <Stack>
           <BodyText>{t('contact.shownOnce', { address: form.values.issuedTo })}</BodyText>
-          <RevealedSecret password={url} />
+          <RevealedSecret secret={url} />
           <Group justify="flex-end">
             <Button onClick={close}>{t('close')}</Button>
           </Group>

@@ -14,6 +14,8 @@ const SIZE_BYTES_MAX = 8 ** 11 - 1; // Eleven octal digits.
 const RECORD_BYTES_MAX = 8192; // Twice the longest path.
 const TYPE_FILE = '0';
 const TYPE_PAX = 'x';
+/** Byte offsets of the fields in a ustar header. */
+const OFFSET = { mode: 100, uid: 108, gid: 116, size: 124, mtime: 136, checksum: 148, type: 156, magic: 257 };
 
 export interface TarEntry {
   readonly name: string;
@@ -45,16 +47,16 @@ function createHeaderBlock({ name, sizeBytes, modifiedAtMs }: TarEntry, type: st
   const writeOctal = (value: number, offset: number, digits: number): void =>
     void block.write(value.toString(8).padStart(digits, '0'), offset);
   block.write(name, 0, NAME_BYTES_MAX);
-  writeOctal(0o600, 100, 7);
-  writeOctal(0, 108, 7);
-  writeOctal(0, 116, 7);
-  writeOctal(sizeBytes, 124, 11);
-  writeOctal(Math.max(0, Math.floor(modifiedAtMs / 1000)), 136, 11);
-  block.write(type, 156);
-  block.write('ustar\x0000', 257);
-  block.fill(' ', 148, 156);
+  writeOctal(0o600, OFFSET.mode, 7);
+  writeOctal(0, OFFSET.uid, 7);
+  writeOctal(0, OFFSET.gid, 7);
+  writeOctal(sizeBytes, OFFSET.size, 11);
+  writeOctal(Math.max(0, Math.floor(modifiedAtMs / 1000)), OFFSET.mtime, 11);
+  block.write(type, OFFSET.type);
+  block.write('ustar\x0000', OFFSET.magic);
+  block.fill(' ', OFFSET.checksum, OFFSET.type);
   const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148);
+  block.write(`${sum.toString(8).padStart(6, '0')}\0`, OFFSET.checksum);
   return block;
 }
 
@@ -81,12 +83,12 @@ export class TarReader {
     }
     const readField = (offset: number, bytes: number): string =>
       block.toString('utf8', offset, offset + bytes).split('\0')[0]!;
-    const sizeBytes = Number.parseInt(readField(124, 12), 8);
-    const modifiedAtMs = Number.parseInt(readField(136, 12), 8) * 1000;
+    const sizeBytes = Number.parseInt(readField(OFFSET.size, 12), 8);
+    const modifiedAtMs = Number.parseInt(readField(OFFSET.mtime, 12), 8) * 1000;
     if (!(sizeBytes >= 0 && modifiedAtMs >= 0)) throw damagedBackupError('an entry cannot be read');
-    if (readField(156, 1) === TYPE_FILE)
+    if (readField(OFFSET.type, 1) === TYPE_FILE)
       return { name: readField(0, NAME_BYTES_MAX), sizeBytes, modifiedAtMs };
-    if (readField(156, 1) !== TYPE_PAX || sizeBytes > RECORD_BYTES_MAX)
+    if (readField(OFFSET.type, 1) !== TYPE_PAX || sizeBytes > RECORD_BYTES_MAX)
       throw damagedBackupError('an entry is not a file');
     const [, name] = /^\d+ path=(.*)\n$/s.exec((await this.readAll(sizeBytes)).toString('utf8')) ?? [];
     const entry = name === undefined ? null : await this.next();

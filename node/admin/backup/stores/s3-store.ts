@@ -11,7 +11,7 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { allowedRanges, BlockedAddressError, mayConnect } from '#node/platform/fetch/address-guard.ts';
+import { BlockedAddressError, mayConnect, parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
 import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
@@ -24,7 +24,7 @@ const IDLE_TIMEOUT_MS = 5 * MINUTE_MS; // A store can take minutes to assemble t
  * Link-local ranges, and the instance metadata endpoints of Amazon, Google, Alibaba, Oracle and Microsoft, which serve
  * credentials.
  */
-const FORBIDDEN_RANGES = allowedRanges([
+const FORBIDDEN_RANGES = parseAllowedRanges([
   '169.254.0.0/16',
   'fe80::/10',
   'fd00:ec2::254',
@@ -52,7 +52,7 @@ export interface SignedRequest {
 export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
   const [plainAddress = ''] = address.split('%'); // Strip the zone identifier.
   return (
-    mayConnect(plainAddress, allowedRanges(allowPrivate)) &&
+    mayConnect(plainAddress, parseAllowedRanges(allowPrivate)) &&
     !FORBIDDEN_RANGES?.check(plainAddress, plainAddress.includes(':') ? 'ipv6' : 'ipv4')
   );
 }
@@ -63,7 +63,7 @@ function sendToStore(
   request: SignedRequest,
 ): Promise<IncomingMessage> {
   return sendHttp(
-    { ...request, trust, redirects: 'none', silenceMs: IDLE_TIMEOUT_MS },
+    { ...request, trust, redirects: 'none', idleTimeoutMs: IDLE_TIMEOUT_MS },
     { proxy, tlsCaFile, isAllowed: (address) => isAllowedStoreAddress(address, allowPrivate) },
   );
 }
@@ -319,11 +319,11 @@ const notS3Error = (): BackupError =>
 
 function rejectionError(status: number, xml: string): BackupError {
   const code = /^\w{1,60}$/.exec(readXmlTag(xml, 'Code'))?.[0] ?? '';
-  const remedy = Object.hasOwn(REMEDIES, code)
-    ? REMEDIES[code]
-    : status >= 500 || RETRY_CODES.includes(code)
-      ? 'The store has a temporary problem. Try again later.'
-      : 'Check the address, the region and the keys.';
+  const isTemporary = status >= 500 || RETRY_CODES.includes(code);
+  const defaultRemedy = isTemporary
+    ? 'The store has a temporary problem. Try again later.'
+    : 'Check the address, the region and the keys.';
+  const remedy = Object.hasOwn(REMEDIES, code) ? REMEDIES[code] : defaultRemedy;
   return new BackupError(`The S3 store refused (${`${status} ${code}`.trim()}). ${remedy}`);
 }
 

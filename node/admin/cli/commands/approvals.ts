@@ -32,9 +32,7 @@ const LABELS: Readonly<Record<string, string>> = texts.approvals.about;
 
 function formatRequest({ id, act, about: { change, ...about }, state, decision }: Row): Lines {
   const approval = decision && `approved by ${decision.by.replace('operator/', '')}: ${decision.reason}`;
-  const status = [state === 'used' && 'used', approval ?? (state === 'used' && 'without approval')]
-    .filter(Boolean)
-    .join('; ');
+  const status = state === 'used' ? `used; ${approval ?? 'without approval'}` : (approval ?? '');
   return [
     '',
     `Request ${id.slice(0, SHORT_ID_LENGTH)}: ${texts.guardedAct[act] ?? act}${status && ` (${status})`}`,
@@ -129,10 +127,13 @@ export const commands: Commands = {
     args: { actions: arg('ACTION,…|none') },
     options: { reason },
     async run({ api, print }, { actions, reason }) {
-      const acts = (actions === 'none' ? [] : actions.split(',')) as Input<'approvals.setPolicy'>['acts'];
-      const disablesProtection = acts.length === 0 && (await api.approvals.policy.query()).protectsContent;
-      await api.approvals.setPolicy.mutate({ acts, reason });
-      print({ acts }, 'done', disablesProtection && 'Content protection is now off.');
+      const selectedActions = (
+        actions === 'none' ? [] : actions.split(',')
+      ) as Input<'approvals.setPolicy'>['acts'];
+      const disablesProtection =
+        selectedActions.length === 0 && (await api.approvals.policy.query()).protectsContent;
+      await api.approvals.setPolicy.mutate({ acts: selectedActions, reason });
+      print({ acts: selectedActions }, 'done', disablesProtection && 'Content protection is now off.');
     },
   }),
 };

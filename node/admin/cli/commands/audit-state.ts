@@ -2,7 +2,7 @@
 
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import type { Moment } from '#node/admin/audit/moment.ts';
-import { type Changes, changesBetween, type PastState, stateAt } from '#node/admin/audit/past-state.ts';
+import { type Changes, getChangesBetween, getStateAt, type PastState } from '#node/admin/audit/past-state.ts';
 import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { STATE_SECTIONS, type StateSection } from '#projections/gateway-state.ts';
 import { type CommandContext, UsageError } from '../core/command.ts';
@@ -72,7 +72,7 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
 const CELL_LENGTH_MAX = 40;
 
 export async function showState(context: CommandContext, at: Moment): Promise<void> {
-  const state = await withLedger(context, (ledger) => stateAt(new LogFold(ledger), at));
+  const state = await withLedger(context, (ledger) => getStateAt(new LogFold(ledger), at));
   const { ruleBook: ruleSet } = state;
   context.print(
     state,
@@ -94,7 +94,7 @@ export async function showState(context: CommandContext, at: Moment): Promise<vo
 
 export async function showChanges(context: CommandContext, from: Moment, to: Moment): Promise<void> {
   if ((to?.atMs ?? Infinity) < (from?.atMs ?? 0)) throw new UsageError('--to is before --from');
-  const changes = await withLedger(context, (ledger) => changesBetween(new LogFold(ledger), from, to));
+  const changes = await withLedger(context, (ledger) => getChangesBetween(new LogFold(ledger), from, to));
   const ruleChanges = diffLines(formatRules(changes.from), formatRules(changes.to));
   context.print({ ...changes, ruleBook: ruleChanges }, formatChanges(changes, ruleChanges));
 }

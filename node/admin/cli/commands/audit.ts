@@ -3,7 +3,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ProvenErasure } from '#node/admin/audit/erasure-proof.ts';
+import type { VerifiedErasure } from '#node/admin/audit/erasure-proof.ts';
 import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
@@ -258,7 +258,7 @@ async function readRoots(file: string) {
   return roots;
 }
 
-type SignedEvent = Pick<ProvenErasure['event'], 'position' | 'hash' | 'signature'>;
+type SignedEvent = Pick<VerifiedErasure['event'], 'position' | 'hash' | 'signature'>;
 
 const findInLedger = (context: CommandContext, { position }: SignedEvent) =>
   withLedger(context, async (ledger) => {

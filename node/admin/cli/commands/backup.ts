@@ -96,6 +96,7 @@ export const commands: Commands = {
           result: describeResult,
         }),
       );
+      // `isOld` means that a backup is overdue.
       return state.failed === null && !state.isOld;
     },
   }),

@@ -42,6 +42,7 @@ import {
 } from '../core/values.ts';
 
 const CONFIRMATION_BATCH_SIZE = 100; // IDs per API call.
+const SHORT_ID_LENGTH = 'smime/'.length + 12;
 
 const domain = arg("DOMAIN|'*'");
 const group = option('NAME', 'The connection for the members of this group');
@@ -346,7 +347,7 @@ export const commands: Commands = {
     summary: 'List the certificates that external CAs have yet to revoke',
     supportsAt: true,
     run: listRows((api) => api.issuers.revocations.query(), {
-      id: (r) => r.id.slice(0, 'smime/'.length + 12),
+      id: (r) => r.id.slice(0, SHORT_ID_LENGTH),
       user: (r) => r.address,
       serial: (r) => r.serial,
       server: (r) => r.url,

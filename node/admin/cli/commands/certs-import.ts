@@ -47,6 +47,7 @@ export const importCommand = command({
     reason: optionalReason,
   },
   async run({ api, print }, { files, dryRun, passwordFile: passwords = [''], reason }) {
+    // `certificates.look` is the dry run of `certificates.import`.
     const importFile = (file: string): Promise<Report> => {
       const content = { fileName: basename(file), base64: readBase64(file) };
       return tryPasswords(passwords, (password) =>

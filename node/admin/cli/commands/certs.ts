@@ -127,7 +127,7 @@ export async function changeCertificate(
 /** Reports the queued messages that were put on hold because they are encrypted to the withdrawn key. */
 function formatHolds(holds: Output<'certificates.revoke'>): Lines[] {
   if (!holds) return [];
-  const { onHold, failed, unread, silent: unreachableGateways } = holds;
+  const { onHold, failed, unread: uncheckedCount, silent: unreachableGateways } = holds;
   return [
     onHold.length > 0 && [
       'These queued messages are encrypted to this key, and are now on hold:',
@@ -137,8 +137,8 @@ function formatHolds(holds: Output<'certificates.revoke'>): Lines[] {
     failed.map(
       ({ id, problem }) => `${id} is encrypted to this key, and its hold is not confirmed. ${problem}`,
     ),
-    unread > 0 &&
-      `Queued messages not checked, because the send process has not read them yet: ${unread}. Repeat this command.`,
+    uncheckedCount > 0 &&
+      `Queued messages not checked, because the send process has not read them yet: ${uncheckedCount}. Repeat this command.`,
     unreachableGateways.length > 0 &&
       `The queue of ${unreachableGateways.join(', ')} could not be checked, and may still send messages encrypted to this key. Repeat this command when it responds.`,
   ];

@@ -244,9 +244,9 @@ export const commands: Commands = {
     details: 'It cannot be turned on until the tests have passed.',
     args: { name, state: arg(onOff) },
     options: { reason: optionalReason },
-    async run({ api, print }, { name, state: on, reason }) {
-      await api.cloud.switchReturn.mutate({ name, on, reason });
-      print({ name, returns: on }, `the return route is ${on ? 'on' : 'off'}`);
+    async run({ api, print }, { name, state: enabled, reason }) {
+      await api.cloud.switchReturn.mutate({ name, on: enabled, reason });
+      print({ name, returns: enabled }, `the return route is ${enabled ? 'on' : 'off'}`);
     },
   }),
 

@@ -100,6 +100,7 @@ async function reportOutcome(
   started: Output<'serviceAddress.set'>,
   warnings: Output<'serviceAddress.check'>,
 ): Promise<boolean> {
+  // The outcome is `in-force` if the change is in effect, and `put-back` if it was rolled back.
   const outcome = await awaitRestart(api, started);
   const { kind, overridden } = outcome;
   const gateways = overridden && kind !== 'put-back' ? (await awaitGateways(api)).gateways : [];

@@ -145,7 +145,7 @@ async function cancelDeparture(
 async function removeMember(
   context: CommandContext,
   nameOrId: string | null,
-  { allowPair: toPair, withoutDrain, cancel, dryRun, reason }: Values<typeof removeOptions>,
+  { allowPair, withoutDrain, cancel, dryRun, reason }: Values<typeof removeOptions>,
 ): Promise<void> {
   const { api, print } = context;
   const status = await api.cluster.status.query();
@@ -159,7 +159,7 @@ async function removeMember(
   for (const warning of warnings) console.error(warning);
   const { leaves: isLeaving } = await api.cluster.takeOut.mutate({
     member: node,
-    toPair,
+    toPair: allowPair,
     withoutDrain,
     reason,
   });

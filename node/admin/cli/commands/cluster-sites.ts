@@ -51,13 +51,12 @@ export async function chooseCutOffAfterJoin(
   { needsPartitionPolicy, setPartitionPolicy }: JoinResult,
   presetChoice: CutOffChoice | undefined,
 ): Promise<{ whenCutOff: CutOffChoice | null; hasFailed: boolean; lines: Lines }> {
-  const question = [
+  const prompt = [
     'The gateways are now at several sites. What should a site do when it is cut off from the others?',
     ...EXPLANATION,
     'accept or defer (Enter to decide later): ',
   ].join('\n');
-  const choice =
-    presetChoice ?? (needsPartitionPolicy ? await promptChoice(question, CUT_OFF_CHOICES) : null);
+  const choice = presetChoice ?? (needsPartitionPolicy ? await promptChoice(prompt, CUT_OFF_CHOICES) : null);
   if (choice === null) {
     const undecidedNote =
       'the gateways are at several sites, and the choice of what a cut-off site does is still open:';

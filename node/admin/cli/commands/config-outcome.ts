@@ -74,10 +74,14 @@ export const describeGateway = ({ name, state, problem }: Comparison['gateways']
   problem !== '' && formatValueLines('  ', problem),
 ];
 
-export const describeOverride = ({ gateway, name, by }: Preview['overridden'][number]): string =>
-  by === 'file'
+export const describeOverride = ({
+  gateway,
+  name,
+  by: overridingScope,
+}: Preview['overridden'][number]): string =>
+  overridingScope === 'file'
     ? `${gateway}: not affected, because its sealgate.yaml overrides ${name}. Run there: sealgate config unset ${name} --local --reason TEXT`
-    : `${gateway}: not affected, because ${name} has an override for ${describeScope(by)}`;
+    : `${gateway}: not affected, because ${name} has an override for ${describeScope(overridingScope)}`;
 
 const KEEP_REASONS: Readonly<Record<NonNullable<SharePlan['rows'][number]['because']>, string>> = {
   password: 'it has a password',

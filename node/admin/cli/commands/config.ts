@@ -79,13 +79,13 @@ export const commands: Commands = {
       print(
         state,
         `# ${state.file}`,
-        state.entries.map(({ name, value, isWritten, keeper: role, source, shared }) => {
+        state.entries.map(({ name, value, isWritten: isExplicit, keeper: role, source, shared }) => {
           const unused = shared
             .filter(({ scope }) => scope !== source)
             .map(({ scope }) => describeScope(scope));
           const note = flatten([
             role === null ? 'on the machine only' : `${role} operator`,
-            isWritten ? state.isMember && `from ${describeScope(source)}` : 'default',
+            isExplicit ? state.isMember && `from ${describeScope(source)}` : 'default',
             unused.length > 0 && `also set for ${unused.join(' and ')}`,
             state.pending.includes(name) && 'not applied yet',
           ]).join(', ');
@@ -245,7 +245,7 @@ async function changeSetting(
     await (isNetwork ? api.settings.changeNetwork : api.settings.changeSystem).mutate(change),
   );
   const scope = difference[0]?.scope;
-  const isEffective = !overridden.some(({ by }) => by === 'file');
+  const isEffective = !overridden.some(({ by: overridingScope }) => overridingScope === 'file');
   if (scope === undefined || outcome.kind === 'put-back') {
     print(
       { difference, ...outcome },

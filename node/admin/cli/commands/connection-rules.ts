@@ -18,6 +18,8 @@ import { listRows } from '../core/handlers.ts';
 import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
 import { decimal, omitUndefined, orNull, serverValidated, valueType } from '../core/values.ts';
 
+const connectionRulesApi = (api: Api) => api.door; // The API's legacy name for the connection rules.
+
 type Limit = Output<'door.state'>['limits'][number];
 
 export const formatLimit = (value: Limit['value']): string =>
@@ -72,7 +74,7 @@ export const commands: Commands = {
     summary: 'Print the connection rules as YAML',
     supportsAt: true,
     async run({ api, print }) {
-      const state = await api.door.state.query(); // legacy name
+      const state = await connectionRulesApi(api).state.query();
       print(state, state.source.trimEnd() || '# no rules: any client that can reach a listener may connect');
     },
   }),
@@ -87,7 +89,7 @@ export const commands: Commands = {
       reason: optionalReason,
     },
     async run({ api, print }, { file, force, dryRun, reason }) {
-      const result = await api.door.setRules.mutate({
+      const result = await connectionRulesApi(api).setRules.mutate({
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
@@ -100,9 +102,9 @@ export const commands: Commands = {
         problems.map((problem) => formatProblem(file, problem)),
         wouldReject.length > 0 && [
           'These messages from the last 7 days would have been rejected:',
-          wouldReject.map(({ peer, listener, rule, refusal, mails, lastAtMs }) =>
+          wouldReject.map(({ peer, listener, rule, refusal, mails: messageCount, lastAtMs }) =>
             printable(
-              `  ${peer} on ${listener}: ${plural(mails, 'message')}, most recently ${formatTime(lastAtMs)} UTC; the rule "${rule}" would reply: ${refusal}`,
+              `  ${peer} on ${listener}: ${plural(messageCount, 'message')}, most recently ${formatTime(lastAtMs)} UTC; the rule "${rule}" would reply: ${refusal}`,
             ),
           ),
           !done && !dryRun && 'Nothing was changed. To save the rules anyway, add --force.',
@@ -127,7 +129,7 @@ export const commands: Commands = {
       file: option('FILE', 'Use the rules in this file instead of the saved ones'),
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
-      const results = await api.door.explain.mutate({
+      const results = await connectionRulesApi(api).explain.mutate({
         peer,
         listener,
         localAddress: local,
@@ -158,7 +160,7 @@ export const commands: Commands = {
 
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
-    run: listRows((api) => api.door.refused.query(), {
+    run: listRows((api) => connectionRulesApi(api).refused.query(), {
       time: (r) => formatTime(r.atMs),
       client: (r) => r.peer,
       listener: (r) => r.listener,
@@ -173,7 +175,7 @@ export const commands: Commands = {
     summary: 'Show the limits for all connections, and where each is set',
     supportsAt: true,
     async run({ api, print }) {
-      const { limits } = await api.door.state.query(); // legacy name
+      const { limits } = await connectionRulesApi(api).state.query();
       print(
         limits,
         table(limits, {
@@ -225,14 +227,14 @@ export const commands: Commands = {
         dns: Object.keys(dns).length > 0 ? { ...(await fetchDnsChecks(api)), ...dns } : undefined,
       });
       if (Object.keys(limits).length === 0) throw new UsageError('at least one limit is required');
-      await api.door.setLimits.mutate({ limits, reason: input.reason }); // legacy name
+      await connectionRulesApi(api).setLimits.mutate({ limits, reason: input.reason });
       print({ done: true }, 'done; the limits take effect within a second');
     },
   }),
 };
 
 async function fetchDnsChecks(api: Api) {
-  const { limits } = await api.door.state.query(); // legacy name
+  const { limits } = await connectionRulesApi(api).state.query();
   const value = limits.find(({ name }) => name === 'dns')?.value;
   return typeof value === 'object' ? value : null;
 }

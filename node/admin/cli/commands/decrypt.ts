@@ -181,11 +181,11 @@ async function decryptBatch(
   jobId: string,
   [first, ...otherMessages]: readonly Buffer[],
 ): Promise<EntryResult[]> {
-  const send = (messages: readonly Buffer[], continues: boolean): Promise<EntryResult[]> =>
+  const send = (messages: readonly Buffer[], isPartial: boolean): Promise<EntryResult[]> =>
     api.ediscovery.decrypt.mutate({
       jobId,
       messages: messages.map((message) => message.toString('base64')),
-      continues,
+      continues: isPartial,
     });
   let rest = first ?? Buffer.alloc(0);
   for (; rest.length > BATCH_BYTES_MAX; rest = rest.subarray(BATCH_BYTES_MAX))

@@ -82,14 +82,14 @@ const describeCredentials = ({ passwords, certificates, settings }: Device): str
 const findDevice = async (api: Api, name: string) =>
   (await api.devices.list.query()).devices.find((device) => device.name === name);
 
-const switchCommand = (on: boolean, summary: string) =>
+const switchCommand = (enabled: boolean, summary: string) =>
   command({
     summary,
     args: { name },
     options: { reason },
     async run({ api, print }, { name, reason }) {
-      await api.devices.switch.mutate({ name, on, reason });
-      print({ name, on }, on ? 'on' : 'off');
+      await api.devices.switch.mutate({ name, on: enabled, reason });
+      print({ name, on: enabled }, enabled ? 'on' : 'off');
     },
   });
 
@@ -194,7 +194,7 @@ export const commands: Commands = {
       caFile: option('FILE', 'CA that must have issued it (default: any public CA)'),
       reason: optionalReason,
     },
-    either: ['certificate', 'host'],
+    requiresOneOf: ['certificate', 'host'],
     async run({ api, print }, { certificate, host, caFile, ...input }) {
       if (host !== undefined) {
         const authority = caFile === undefined ? null : readFileSync(caFile, 'utf8');
@@ -219,7 +219,7 @@ export const commands: Commands = {
       host: option('NAME', 'Stop trusting certificates for this host name'),
       reason,
     },
-    either: ['password', 'certificate', 'host'],
+    requiresOneOf: ['password', 'certificate', 'host'],
     async run({ api, print }, { password, certificate, host, ...input }) {
       if (password) await api.devices.dropPasswords.mutate(input);
       else {

@@ -83,7 +83,7 @@ export const commands: Commands = {
     summary: 'Check that the DNS records for these keys are published',
     args: keyArgs,
     async run({ api, print }, input) {
-      const records = await api.dkim.look.mutate(input);
+      const records = await api.dkim.look.mutate(input); // Queries DNS.
       print(records, table(records, { record: (r) => r.name, '': (r) => RECORD_STATES[r.found] }));
       return records.every(({ found }) => found === 'ours');
     },

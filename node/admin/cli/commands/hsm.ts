@@ -160,8 +160,8 @@ export const commands: Commands = {
   'hsm distrust': command({
     summary: 'Stop trusting a key, given by its SHA-256, a file or the key itself',
     details: OFFICER_PIN_NOTE,
-    args: { words: variadicArg('FINGERPRINT') },
-    async run({ settings, print }, { words: parts }) {
+    args: { parts: variadicArg('FINGERPRINT') },
+    async run({ settings, print }, { parts }) {
       const token = getTokenConfig(settings);
       const sha256 = parseFingerprint(parts.join('')) ?? keyFingerprint(readPublicKey(parts.join(' ')));
       const wasTrusted = await asSecurityOfficer(sha256, ({ distrustKey }, pin) =>
@@ -200,6 +200,7 @@ export const commands: Commands = {
             gateways: (k) => k.gateways.join(', ') || '! none',
             'sealed copy': (k) => (k.sealedCopy ? 'yes' : 'no'),
           }),
+        // `asked` counts the operations that other gateways requested.
         use?.asked.map(
           ({ gateway, operations, failed }) =>
             `${gateway} has requested ${operations} operations from this gateway, ${failed} failed`,

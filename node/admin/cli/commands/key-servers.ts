@@ -12,7 +12,7 @@ import {
   reason,
   UsageError,
 } from '../core/command.ts';
-import { ldapOptions, ldapUser } from '../core/ldap.ts';
+import { ldapOptions, readLdapCredentials } from '../core/ldap.ts';
 import { table } from '../core/output.ts';
 import { caFile, list, omitUndefined, oneOf, orEmpty, serverCaFile } from '../core/values.ts';
 
@@ -26,7 +26,7 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const search = await fetchSearch(api);
-      const { sources, waitMs, never } = search;
+      const { sources, waitMs, never: excluded } = search;
       if (sources.length === 0)
         return print(search, 'No key servers are configured. See: sealgate key-servers add');
       print(
@@ -39,7 +39,7 @@ export const commands: Commands = {
           'its keys are': (s) => (s.vouches ? 'used at once' : 'checked first'),
         }),
         `Each lookup waits ${waitMs / 1000} seconds at most.`,
-        never.length > 0 && `Never looked up: ${never.join(' ')}`,
+        excluded.length > 0 && `Never looked up: ${excluded.join(' ')}`,
       );
     },
   }),
@@ -76,7 +76,7 @@ export const commands: Commands = {
           startTls,
           base,
           filter,
-          user: ldapUser({ ...input, user: input.user || undefined }),
+          user: readLdapCredentials({ ...input, user: input.user || undefined }),
         }),
       };
       await api.keySearch.set.mutate({
@@ -111,9 +111,9 @@ export const commands: Commands = {
       ),
       reason,
     },
-    async run({ api, print }, { never, wait: waitMs, reason }) {
-      if (!never && waitMs === undefined) throw new UsageError('--never or --wait is required');
-      const search = { ...(await fetchSearch(api)), ...omitUndefined({ never, waitMs }) };
+    async run({ api, print }, { never: excluded, wait: waitMs, reason }) {
+      if (!excluded && waitMs === undefined) throw new UsageError('--never or --wait is required');
+      const search = { ...(await fetchSearch(api)), ...omitUndefined({ never: excluded, waitMs }) };
       await api.keySearch.set.mutate({ search, reason });
       print(search, 'changed');
     },

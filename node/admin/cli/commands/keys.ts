@@ -52,7 +52,7 @@ export const commands: Commands = {
       send: flag('Send the CSR to the connected CA'),
       reason: optionalReason,
     },
-    either: ['out', 'send'],
+    requiresOneOf: ['out', 'send'],
     async run({ api, print }, { out, send, ...request }) {
       if (out !== undefined) {
         if (send) throw new UsageError('give either --out or --send, not both');
@@ -117,6 +117,7 @@ function findKey(keys: readonly RecoverableKey[], prefix: string): RecoverableKe
   );
 }
 
+/** `waits` means pending, `why` is the error, and `askAtMs` is the time of the next poll. */
 function describeOutcome(outcome: Output<'issuers.request'>): string {
   switch (outcome.kind) {
     case 'issued':

@@ -1,4 +1,4 @@
-/** `sealgate status`, `alerts` (API router `alarms`) and `stats`. */
+/** `sealgate status`, `alerts` (API router `alarms`) and `stats`. A channel's `least` is its minimum severity. */
 
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
@@ -102,7 +102,7 @@ export const commands: Commands = {
       criticalOnly: flag('Send only critical (red) alerts'),
       reason: optionalReason,
     },
-    either: ['email', 'webhook', 'syslog'],
+    requiresOneOf: ['email', 'webhook', 'syslog'],
     async run({ api, print }, { name, email, webhook, syslog, secretFile, trust, criticalOnly, reason }) {
       if (Object.keys(omitUndefined({ email, webhook, syslog })).length > 1)
         throw new UsageError('give only one of --email, --webhook and --syslog');

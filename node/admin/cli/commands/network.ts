@@ -55,12 +55,15 @@ const finishCommand = (procedure: 'keep' | 'undo', summary: string, successMessa
     summary,
     options: { reason: optionalReason },
     async run({ api, print }, { reason }) {
-      const { trial } = await api.network.view.query();
-      if (!trial)
+      const { trial: pendingChange } = await api.network.view.query();
+      if (!pendingChange)
         throw new CommandFailed(
           'No change is awaiting confirmation. `sealgate network` shows the result of the last one.',
         );
-      await (procedure === 'keep' ? api.network.keep : api.network.undo).mutate({ id: trial.id, reason });
+      await (procedure === 'keep' ? api.network.keep : api.network.undo).mutate({
+        id: pendingChange.id,
+        reason,
+      });
       print({ done: true }, successMessage);
     },
   });
@@ -70,7 +73,7 @@ export const commands: Commands = {
     summary: 'Show the host name, addresses, routes, DNS and time servers',
     async run({ api, print }) {
       const view = await api.network.view.query();
-      const { state, readOnly, trial, last } = view;
+      const { state, readOnly, trial: pendingChange, last } = view;
       print(
         view,
         `host name     ${state.hostname}`,
@@ -81,8 +84,8 @@ export const commands: Commands = {
           indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), assignedAddresses]),
         ]),
         readOnly && READ_ONLY_NOTES[readOnly],
-        trial
-          ? `a change is being tried (${trial.stage}), and is rolled back in ${Math.round(trial.leftMs / 1000)} s: sealgate network confirm`
+        pendingChange
+          ? `a change is being tried (${pendingChange.stage}), and is rolled back in ${Math.round(pendingChange.leftMs / 1000)} s: sealgate network confirm`
           : last &&
               `last change, ${formatTime(last.atMs)}: ${last.end === 'kept' ? 'confirmed' : `rolled back (${last.problem || last.end})`}`,
       );

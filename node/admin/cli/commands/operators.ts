@@ -15,7 +15,7 @@ import {
 import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { list, splitList, valueType } from '../core/values.ts';
-import { formatRevokedTokens, sessionTable } from './sign-in.ts';
+import { formatRevokedTokens, formatSessions } from './sign-in.ts';
 
 const id = arg('ID');
 const NAME_SEPARATOR = /[\s,]+/;
@@ -151,7 +151,7 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const rows = await api.signIn.sessions.query();
-      print(rows, rows.length === 0 ? 'nobody is signed in' : sessionTable(rows));
+      print(rows, rows.length === 0 ? 'nobody is signed in' : formatSessions(rows));
     },
   }),
 

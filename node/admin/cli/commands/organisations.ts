@@ -5,17 +5,17 @@ import { mutate } from '../core/handlers.ts';
 import { type Lines, table } from '../core/output.ts';
 
 /** Under the common rules, an organisation's mail may be visible to another organisation. */
-const sharedRuleWarnings = (rows: Output<'organisations.list'>): Lines =>
+const formatSharedRuleWarnings = (rows: Output<'organisations.list'>): Lines =>
   rows
     .filter((row) => row.domains.length > 0 && row.readElsewhere.length > 0)
-    .map(({ name, readElsewhere }) => [
-      `!  ${name} has no rules of its own. The common rules send copies of its mail, or alerts about it, to ${readElsewhere.join(', ')}`,
+    .map(({ name, readElsewhere: foreignRecipients }) => [
+      `!  ${name} has no rules of its own. The common rules send copies of its mail, or alerts about it, to ${foreignRecipients.join(', ')}`,
       `   to change this: sealgate policy draft FILE --organisation ${name}`,
     ]);
 
 export async function fetchSharedRuleWarnings(api: Api, organisation: string): Promise<Lines> {
   const rows = await api.organisations.list.query();
-  return sharedRuleWarnings(rows.filter(({ name }) => name === organisation));
+  return formatSharedRuleWarnings(rows.filter(({ name }) => name === organisation));
 }
 
 export const commands: Commands = {
@@ -39,7 +39,7 @@ export const commands: Commands = {
             `!  ${name} is not isolated: its rules see other organisations' lists and webmail accounts`,
             `   to change this: assign the lists that it needs, then run sealgate organisations isolate ${name}`,
           ]),
-        sharedRuleWarnings(rows),
+        formatSharedRuleWarnings(rows),
       );
     },
   }),

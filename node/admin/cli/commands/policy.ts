@@ -126,7 +126,9 @@ export const commands: Commands = {
         { published: true, comparison, doubts: draft?.problems, findings: check.findings },
         'published',
         lines,
-        comparison && lossWarnings(comparison).length > 0 && 'To undo this, run sealgate policy rollback.',
+        comparison &&
+          formatLossWarnings(comparison).length > 0 &&
+          'To undo this, run sealgate policy rollback.',
         draft?.problems.map(formatWarning),
         draft?.gaps.map(describeGap),
         draft?.lacksConversationRule && CONVERSATION_WARNING,
@@ -335,7 +337,7 @@ const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> 
 const describeUnreachable = (name: string): string =>
   `!  ${name} is not responding: its messages are missing here.`;
 
-const lossWarnings = ({ lost: { encryption, signature, scan } }: Comparison): string[] =>
+const formatLossWarnings = ({ lost: { encryption, signature, scan } }: Comparison): string[] =>
   Object.entries({ encrypted: encryption, signed: signature, 'scanned for viruses': scan })
     .filter(([, count]) => count > 0)
     .map(
@@ -376,7 +378,7 @@ function formatComparison(comparison: Comparison): Lines {
     messageCount === 0
       ? emptyNote
       : `${plural(messageCount, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
-    lossWarnings(comparison),
+    formatLossWarnings(comparison),
     groups.map((group) => [
       `${group.recipients} ${EFFECTS[group.effect]}`,
       `  now:   ${group.from.rule ?? 'no rule'}: ${formatResult(group.from)}`,

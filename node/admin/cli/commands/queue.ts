@@ -60,7 +60,7 @@ async function fetchMessages<Result extends Output<'queue.heldEverywhere' | 'que
       partial.map((name) => `!  ${name} runs an earlier version: only its oldest 500 messages are listed.`),
     ]),
   ]);
-  return { rows, gaps: [...new Set(notes)], isCluster: rows.some(({ gateway }) => gateway !== '') };
+  return { rows, notes: [...new Set(notes)], isCluster: rows.some(({ gateway }) => gateway !== '') };
 }
 
 const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
@@ -112,16 +112,16 @@ interface QueueAction {
 }
 
 /** A command for one queued message, or for all messages to a domain. */
-const queueCommand = ({ act, done, applyToMessage, ...help }: QueueAction) =>
+const queueCommand = ({ act: action, done, applyToMessage, ...help }: QueueAction) =>
   command({
     ...help,
     args: { queueId: optionalArg('ID') },
     options: {
       domain: option('DOMAIN', 'Apply to all messages for this domain', ''),
-      reason: act === 'remove' || act === 'giveBack' ? reason : optionalReason,
-      ...(act === 'giveBack' && { text: bounceText }),
+      reason: action === 'remove' || action === 'giveBack' ? reason : optionalReason,
+      ...(action === 'giveBack' && { text: bounceText }),
     },
-    either: ['queueId', 'domain'],
+    requiresOneOf: ['queueId', 'domain'],
     async run({ api, print }, { queueId, domain, ...rest }) {
       const input: { reason: string; text?: string } = rest;
       if (queueId) {
@@ -131,7 +131,7 @@ const queueCommand = ({ act, done, applyToMessage, ...help }: QueueAction) =>
         return true;
       }
       const result = await api.queue.applyToDomain.mutate({
-        act,
+        act: action,
         domain,
         reason: input.reason,
         text: input.text ?? '',
@@ -158,7 +158,7 @@ type QuarantineRequest = Input<'queue.actOnHeld'>;
 async function actOnQuarantined(
   { api, json, print }: CommandContext,
   request: QuarantineRequest,
-  done: string,
+  successMessage: string,
 ): Promise<boolean> {
   const results = await api.queue.actOnHeld.mutate({ text: '', ...request });
   const problems = results.flatMap(({ id, problem, outcome }) => {
@@ -171,16 +171,16 @@ async function actOnQuarantined(
   if (count > 0 || json)
     print(
       holdIds.length === 1 ? { holdId: holdIds[0], outcome: results[0]?.outcome } : results,
-      results.length === 1 ? done : `${plural(count, 'message')}: ${done}`,
+      results.length === 1 ? successMessage : `${plural(count, 'message')}: ${successMessage}`,
     );
   return problems.length === 0;
 }
 
 function describeUnexpectedOutcome(
-  act: QuarantineRequest['act'],
+  action: QuarantineRequest['act'],
   { end, rule, why }: NonNullable<Output<'queue.actOnHeld'>[number]['outcome']>,
 ): string | null {
-  if (end === (act === 'sendBack' ? 'bounced' : 'queued')) return null;
+  if (end === (action === 'sendBack' ? 'bounced' : 'queued')) return null;
   if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
   if (end === 'quarantined' && getOverrideKind(rule) === 'firstDecision')
     return `Still quarantined: ${formatFailure(why)}. With --skip-rule, only the current rules apply, so it may be sent unencrypted.`;
@@ -247,11 +247,7 @@ export const commands: Commands = {
         return printRows(context, domains, lines, notes);
       }
       const order = sortOrder(input);
-      const {
-        rows,
-        gaps: notes,
-        isCluster,
-      } = await fetchMessages(all, (paging) =>
+      const { rows, notes, isCluster } = await fetchMessages(all, (paging) =>
         api.queue.queuedEverywhere.query({ ...filters, order, ...paging }),
       );
       const lines = table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) });
@@ -315,11 +311,7 @@ export const commands: Commands = {
         isHereOnly: !input.allGateways,
         order: sortOrder(input),
       };
-      const {
-        rows,
-        gaps: notes,
-        isCluster,
-      } = await fetchMessages(input.all, (paging) =>
+      const { rows, notes, isCluster } = await fetchMessages(input.all, (paging) =>
         context.api.queue.heldEverywhere.query({ ...filters, ...paging }),
       );
       const lines = table(rows, {

@@ -21,7 +21,9 @@ import { oneOf, readBase64, valueType } from '../core/values.ts';
 
 type Update = Output<'publicRoots.update'>;
 
-const shortId = (id: string): string => id.slice(0, id.indexOf('/') + 1 + 16);
+const SHORT_ID_DIGITS = 16;
+
+const shortId = (id: string): string => id.slice(0, id.indexOf('/') + 1 + SHORT_ID_DIGITS);
 const describeOrigin = ({ name, asOfMs }: Update['origin']): string => `${name}, as of ${formatDate(asOfMs)}`;
 
 const CHANGE_LABELS = {
@@ -58,7 +60,7 @@ const source = valueType('URL|ccadb|none', (text) => {
 });
 
 const tls = flag('Use the list for TLS instead of the one for S/MIME');
-const selectList = (isTls: boolean) => (isTls ? ({ purpose: 'tls' } as const) : {});
+const toPurposeFilter = (isTls: boolean) => (isTls ? ({ purpose: 'tls' } as const) : {});
 
 const PURPOSES = { smime: 'S/MIME', tls: 'TLS' };
 
@@ -134,7 +136,7 @@ export const commands: Commands = {
     supportsAt: true,
     options: { search, tls },
     async run({ api, print }, { search, tls }) {
-      const rows = (await api.publicRoots.list.query(selectList(tls))).roots.filter(
+      const rows = (await api.publicRoots.list.query(toPurposeFilter(tls))).roots.filter(
         ({ id, subject, state }) => `${id} ${subject} ${state}`.toLowerCase().includes(search.toLowerCase()),
       );
       print(
@@ -180,7 +182,7 @@ export const commands: Commands = {
     options: { tls, force: flag('Apply a list that looks truncated or outdated'), ...dryRunOptions },
     async run({ api, print }, { tls, ...input }) {
       if (!input.dryRun && input.reason === '') throw new UsageError('--reason is required');
-      const result = await api.publicRoots.update.mutate({ ...input, ...selectList(tls) });
+      const result = await api.publicRoots.update.mutate({ ...input, ...toPurposeFilter(tls) });
       const isRefused = !result.applied && !input.dryRun;
       print(
         result,
@@ -201,7 +203,7 @@ export const commands: Commands = {
     supportsAt: true,
     options: { tls },
     async run({ api, print }, { tls }) {
-      const updates = await api.publicRoots.history.query(selectList(tls));
+      const updates = await api.publicRoots.history.query(toPurposeFilter(tls));
       print(
         updates,
         updates.length === 0 && 'no updates',

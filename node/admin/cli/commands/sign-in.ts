@@ -7,7 +7,7 @@ import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, plural, table } from '../core/output.ts';
 import { integer, onOff, splitList, valueType } from '../core/values.ts';
 
-export const sessionTable = (rows: Output<'signIn.sessions'>): Lines =>
+export const formatSessions = (rows: Output<'signIn.sessions'>): Lines =>
   table(rows, {
     session: (r) => r.id,
     operator: (r) => r.operator,
@@ -72,7 +72,7 @@ export const commands: Commands = {
         `identity provider: ${provider ? `${provider.name} (${provider.issuer})` : 'none'}`,
         provider !== null && formatRequirements(provider),
         `break-glass account: ${breakGlass ? `${breakGlass.id}${breakGlass.enabled ? '' : ' (disabled)'}` : 'none'}`,
-        uses.length > 0 && ['unacknowledged uses:', sessionTable(uses)],
+        uses.length > 0 && ['unacknowledged uses:', formatSessions(uses)],
         '',
         table(state.accounts, {
           operator: (a) => a.id,
@@ -164,7 +164,7 @@ export const commands: Commands = {
     options: { reason },
     async run({ api, print }, input) {
       const uses = await api.signIn.acknowledgeBreakGlass.mutate(input);
-      print(uses, `${plural(uses.length, 'use')} acknowledged`, sessionTable(uses));
+      print(uses, `${plural(uses.length, 'use')} acknowledged`, formatSessions(uses));
     },
   }),
 };

@@ -1,5 +1,6 @@
 /**
  * `sealgate trace`: message tracking. In the API, `signedAround` means signed outside the encryption, `looks` lists earlier replays,
+ * `answers` summarises each recipient's decision, `left` is the protection on departure, `asked` lists the evaluated rules,
  * and `silent` lists unreachable gateways.
  */
 
@@ -14,7 +15,7 @@ import {
   type MessageStatus,
 } from '#node/admin/features/mail/messages/message-status.ts';
 import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
-import { keyOfRejectionId } from '#node/admin/features/mail/messages/rejections.ts';
+import { rejectionIdToKey } from '#node/admin/features/mail/messages/rejections.ts';
 import { failureCause, toMailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
@@ -94,7 +95,7 @@ export const commands: Commands = {
       ...listOptions({ time: 'atMs', from: 'sender', to: 'recipients', state: 'state' }),
     },
     async run(context, input) {
-      const rejectionId = input.spoolId && keyOfRejectionId(input.spoolId) ? input.spoolId : null;
+      const rejectionId = input.spoolId && rejectionIdToKey(input.spoolId) ? input.spoolId : null;
       if (input.spoolId && !rejectionId) return showMessage(context, input.spoolId, input.replay);
       if (input.replay) throw new UsageError('--replay requires a message ID');
       // The gateway returns traces in time order only; any other order is applied here.
@@ -375,14 +376,14 @@ function formatStep({
   answer: response,
   by,
   reason,
-  proof,
+  proof: transportSecurity,
   notice,
 }: Trace['timeline'][number]): string {
   const elapsed = `+${(afterMs / 1000).toFixed(1)} s`.padStart(10);
   const actor = by && ` by ${formatActor(by)}${reason && `: ${reason}`}`;
   const reply = [host, printable(formatFailure(response))].filter(Boolean).join(' ');
   const to = what === 'received' ? '' : `  (${recipients.join(', ')})`;
-  return `${formatTime(atMs)} ${elapsed}  ${notice ? `${notice} ` : ''}${STEPS[what]}${actor}${reply && `: ${reply}`}${to}${proof ? `, over ${printable(proof)}` : ''}`;
+  return `${formatTime(atMs)} ${elapsed}  ${notice ? `${notice} ` : ''}${STEPS[what]}${actor}${reply && `: ${reply}`}${to}${transportSecurity ? `, over ${printable(transportSecurity)}` : ''}`;
 }
 
 const DIFFERENCES = {

@@ -10,7 +10,7 @@ import {
   hasSeat,
   toEnrolledEntries,
 } from '#node/admin/features/users/users/import-rows.ts';
-import { FILE_BYTES_MAX, fileTooLarge, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
+import { FILE_BYTES_MAX, fileTooLargeMessage, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import {
   arg,
   type CommandContext,
@@ -25,7 +25,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
-import { ldapOptions, ldapUser } from '../core/ldap.ts';
+import { ldapOptions, readLdapCredentials } from '../core/ldap.ts';
 import {
   createProgressReporter,
   formatTime,
@@ -74,7 +74,7 @@ const toLdapConnection = (input: Values<typeof ldapOptions> & { server: string }
   server: input.server,
   startTls: input.startTls,
   authority: input.caFile ?? null,
-  user: ldapUser(input),
+  user: readLdapCredentials(input),
   base: input.base,
   filter: input.filter,
 });
@@ -92,6 +92,7 @@ export const importCommands: Commands = {
     async run(context, input) {
       const seats = input.seats || input.seatsOnly;
       if (input.keys && !seats) throw new UsageError('--keys requires --seats or --seats-only');
+      // `forRules` keeps the attributes and groups, so that rules can test them.
       const options = { ...toListOptions(input), seats, forRules: !input.seatsOnly };
       return printImport(context, await importFile(context, input, options, input.yes), input.yes);
     },
@@ -224,7 +225,7 @@ async function importFile(
 ): Promise<ImportResult> {
   const compressed = gzipSync(readFileSync(file));
   if (compressed.length > LIST_BYTES_MAX)
-    throw new CommandFailed(`${file}: ${fileTooLarge(FILE_BYTES_MAX)} when compressed`);
+    throw new CommandFailed(`${file}: ${fileTooLargeMessage(FILE_BYTES_MAX)} when compressed`);
   const request = {
     base64: compressed.toString('base64'),
     encoding: (encoding ?? null) as ImportRequest['encoding'],

@@ -43,7 +43,7 @@ export const commands: Commands = {
           `${layout.root} contains a gateway. If it is only the demo of a new installation, or you no longer need its keys and event log, add --delete-gateway.`,
         );
       mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
-      const deleted = hasGateway ? gatewayFolders(layout) : [];
+      const deleted = hasGateway ? listGatewayFolders(layout) : [];
       for (const folder of deleted) rmSync(folder, { recursive: true, force: true });
       writeDurable(
         webmailOnlyMarker(layout),
@@ -53,7 +53,7 @@ export const commands: Commands = {
         { deleted },
         hasGateway && "The gateway's data has been deleted.",
         'This machine is now in webmail-only mode.',
-        webmailWarnings(requireStandaloneWebmail(settings)),
+        formatWebmailWarnings(requireStandaloneWebmail(settings)),
         `Start it (${startCommand(layout.root)}), then get its pairing token: sealgate webmail token`,
       );
     },
@@ -90,7 +90,7 @@ function checkSettings(settings: Settings, layout: Layout): void {
     throw new SettingsError(`${PACKAGE_SETTINGS}: add this line: data: ${PACKAGE_DATA}`);
 }
 
-function webmailWarnings(webmail: NonNullable<Settings['webmail']>): Lines {
+function formatWebmailWarnings(webmail: NonNullable<Settings['webmail']>): Lines {
   const { address, linkAddress, tlsCertificate, behindTls } = webmail;
   return [
     !tlsCertificate &&
@@ -119,7 +119,7 @@ function checkGatewayIsIdle(layout: Layout): void {
 }
 
 /** Only folders that Sealgate creates, because the data folder may contain the administrator's own files. */
-function gatewayFolders(layout: Layout): string[] {
+function listGatewayFolders(layout: Layout): string[] {
   const { root, processLocks, webmail } = layout;
   const preserved = hasBuiltInServer(layout) ? [processLocks] : [processLocks, webmail];
   const knownFolders = new Set(Object.values(layout).map((path) => relative(root, path).split(sep)[0]));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { newToken } from '#node/partners/webmail/link/pairing.ts';
+import { issuePairingToken } from '#node/partners/webmail/link/pairing.ts';
 import { separateServerSettings } from '#node/partners/webmail/server-settings.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -293,7 +293,11 @@ export const commands: Commands = {
       const fingerprint = createHash('sha256').update(new X509Certificate(certificate).raw).digest('hex');
       const { linkHost: host = hostname, linkPort: port } = webmail;
       const token = runAsFolderOwner(directory, () =>
-        newToken(directory, { host, port, fingerprint }, { nowMs: Date.now(), forNewOwner: newOwner }),
+        issuePairingToken(
+          directory,
+          { host, port, fingerprint },
+          { nowMs: Date.now(), forNewOwner: newOwner },
+        ),
       );
       print({ token }, `On a gateway, within a day: sealgate webmail add NAME ${token}`);
     },

@@ -57,7 +57,7 @@ export interface Command<Args = Parameters, Options = Parameters> {
   /** The key `dryRun` declares `--dry-run`. */
   readonly options?: Options;
   /** Arguments or options of which at least one is required. */
-  readonly either?: readonly string[];
+  readonly requiresOneOf?: readonly string[];
   /** Accepts the global `--at`. Only for commands that read nothing but the event log: files and sockets would show today's state. */
   readonly supportsAt?: boolean;
   /** Has nothing to do with this machine's gateway, so it works even if `sealgate.yaml` is invalid or unreadable. */

@@ -3,15 +3,15 @@ import type { Api } from '#node/admin/client/api.ts';
 import type { CommandContext } from './command.ts';
 import { type Columns, table } from './output.ts';
 
-/** Prints the result of a query as a table, or `empty` if it is given and there are no rows. */
+/** Prints the result of a query as a table, or `emptyMessage` if it is given and there are no rows. */
 export function listRows<Row>(
   query: (api: Api) => Promise<readonly Row[]>,
   columns: Columns<NoInfer<Row>>,
-  empty?: string,
+  emptyMessage?: string,
 ) {
   return async ({ api, print }: CommandContext): Promise<void> => {
     const rows = await query(api);
-    print(rows, rows.length === 0 && empty !== undefined ? empty : table(rows, columns));
+    print(rows, rows.length === 0 && emptyMessage !== undefined ? emptyMessage : table(rows, columns));
   };
 }
 

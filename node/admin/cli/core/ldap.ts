@@ -13,7 +13,7 @@ export const ldapOptions = {
   caFile: serverCaFile,
 };
 
-export const ldapUser = ({
+export const readLdapCredentials = ({
   user,
   passwordFile,
 }: Pick<Values<typeof ldapOptions>, 'user' | 'passwordFile'>) =>

@@ -8,7 +8,9 @@ export function parseSetting(setting: string, current: Readonly<Record<string, u
   if (!Object.hasOwn(current, key))
     throw new UsageError(`${setting}: write KEY=VALUE, with one of ${Object.keys(current).join(', ')}`);
   if (text === '-') return [key, null];
-  if (typeof current[key] === 'boolean')
-    return [key, text === 'true' || (text !== 'false' && yesNo.parse(text, key))];
+  if (typeof current[key] === 'boolean') {
+    if (text === 'true' || text === 'false') return [key, text === 'true'];
+    return [key, yesNo.parse(text, key)];
+  }
   return [key, typeof current[key] === 'number' ? digits.parse(text, key) : text];
 }

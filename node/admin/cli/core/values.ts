@@ -6,7 +6,7 @@ import { checkAmbiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isDate } from '#domain/policy/conditions/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { FILE_BYTES_MAX, fileTooLarge, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
+import { FILE_BYTES_MAX, fileTooLargeMessage, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -125,7 +125,7 @@ export const caFile = valueType('FILE', (path) => readCaFile(path));
 
 export function readBase64(path: string): string {
   if (statSync(path).size > LIST_BYTES_MAX)
-    throw new CommandFailed(`${path}: ${fileTooLarge(FILE_BYTES_MAX)}`);
+    throw new CommandFailed(`${path}: ${fileTooLargeMessage(FILE_BYTES_MAX)}`);
   return readFileSync(path).toString('base64');
 }
 

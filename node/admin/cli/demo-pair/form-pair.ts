@@ -54,12 +54,13 @@ export async function formPair(plan: PairPlan): Promise<Pair> {
   await second.start();
 
   onStep('Adding a witness, so that either gateway may fail (sealgate witness join)');
-  machines.witness.configure({ cluster: { etcd: await etcdSettings() } });
+  machines.witness.configure({ cluster: { etcd: await createEtcdSettings() } });
   await joinMachine(first, machines.witness, 'witness', signal);
   for (const gateway of [first, second]) {
     await gateway.waitFor('see three voters', ({ condition, members }) => {
       const voters = members.filter(({ engine: etcd }) => etcd?.state === 'voter');
-      return condition === 'well' && voters.length === 3;
+      const isHealthy = condition === 'well';
+      return isHealthy && voters.length === 3;
     });
   }
   return { gateways: [first, second], password };
@@ -79,12 +80,12 @@ async function configureGateway(machine: Machine, adminPort: number, receiverPor
       mtaSts: false,
     },
     web: { address: LOOPBACK, port: ports.admin },
-    cluster: { peer: { address: LOOPBACK, port: await findFreePort() }, etcd: await etcdSettings() },
+    cluster: { peer: { address: LOOPBACK, port: await findFreePort() }, etcd: await createEtcdSettings() },
   });
   return new Gateway(machine, ports);
 }
 
-async function etcdSettings(): Promise<object> {
+async function createEtcdSettings(): Promise<object> {
   return { address: LOOPBACK, clientPort: await findFreePort(), peerPort: await findFreePort() };
 }
 

@@ -22,7 +22,7 @@ export interface Receiver {
 }
 
 export async function startReceiver(tally: Tally): Promise<Receiver> {
-  const firstAttemptsMs = new Map<string, number>();
+  const firstAttemptTimes = new Map<string, number>();
 
   /** Returns the error with which to defer the message, or null to accept it. */
   function receive(message: Buffer, session: SMTPServerSession): Error | null {
@@ -32,8 +32,8 @@ export async function startReceiver(tally: Tally): Promise<Receiver> {
     const isForPartner = session.envelope.rcptTo.some(({ address }) => address === DEMO_PARTNER);
     if (messageId === undefined || !isForPartner) return null; // A bounce or an alert is not a delivery.
 
-    const firstAttemptMs = firstAttemptsMs.get(messageId) ?? performance.now();
-    firstAttemptsMs.set(messageId, firstAttemptMs);
+    const firstAttemptMs = firstAttemptTimes.get(messageId) ?? performance.now();
+    firstAttemptTimes.set(messageId, firstAttemptMs);
     if (performance.now() - firstAttemptMs < GREYLIST_SECONDS * 1000)
       return Object.assign(new Error('4.2.0 Greylisted, try again shortly'), { responseCode: 451 });
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DEMO_PARTNER, DEMO_USER } from '#node/mail/demo/demo-material.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError, dialHost } from '#node/mail/smtp-client/dial-host.ts';
-import { commandLimits, openSession } from '#node/mail/smtp-client/session.ts';
+import { createCommandTimeouts, openSession } from '#node/mail/smtp-client/session.ts';
 import { SessionError } from '#node/mail/smtp-client/session-error.ts';
 import { transact } from '#node/mail/smtp-client/transaction.ts';
 import type { Transmission } from '#node/mail/smtp-client/transmission.ts';
@@ -12,7 +12,7 @@ import type { Tally } from './tally.ts';
 
 const INTERVAL_MS = 500;
 const TIMEOUT_MS = 15_000;
-const LIMITS = commandLimits(TIMEOUT_MS);
+const LIMITS = createCommandTimeouts(TIMEOUT_MS);
 
 const TRANSMISSION: Transmission = {
   sender: DEMO_USER,
@@ -37,18 +37,18 @@ export async function sendMessages(
   tally: Tally,
   signal: AbortSignal,
 ): Promise<void> {
-  let number = 1;
+  let sequence = 1;
   while (!signal.aborted) {
-    const order = number % 2 === 1 ? gateways : gateways.toReversed();
-    if (await sendMessage(number, order, tally)) number += 1;
+    const order = sequence % 2 === 1 ? gateways : gateways.toReversed();
+    if (await sendMessage(sequence, order, tally)) sequence += 1;
     await sleep(INTERVAL_MS);
   }
 }
 
 /** Returns false if the message must be tried again. */
-async function sendMessage(number: number, gateways: readonly Target[], tally: Tally): Promise<boolean> {
-  const messageId = `<demo-pair-${number}@example.org>`;
-  const message = compose(number, messageId);
+async function sendMessage(sequence: number, gateways: readonly Target[], tally: Tally): Promise<boolean> {
+  const messageId = `<demo-pair-${sequence}@example.org>`;
+  const message = composeMessage(sequence, messageId);
   for (const { name, smtpPort } of gateways) {
     const outcome = await submit(smtpPort, message);
     if (outcome === 'later') continue;
@@ -59,11 +59,11 @@ async function sendMessage(number: number, gateways: readonly Target[], tally: T
   return false;
 }
 
-function compose(number: number, messageId: string): Buffer {
+function composeMessage(sequence: number, messageId: string): Buffer {
   const lines = [
     `From: ${DEMO_USER}`,
     `To: ${DEMO_PARTNER}`,
-    `Subject: Demo message ${number}`,
+    `Subject: Demo message ${sequence}`,
     `Date: ${new Date().toUTCString().replace('GMT', '+0000')}`,
     `Message-ID: ${messageId}`,
     '',
@@ -83,7 +83,7 @@ async function submit(port: number, message: Buffer): Promise<DeliveryResult['ou
       ownName: 'mail.example.org',
       tls: 'never',
       tlsOptions: {},
-      limits: LIMITS,
+      timeouts: LIMITS,
     });
     const { results } = await transact(session, TRANSMISSION, message, message.length, LIMITS);
     session.write(['QUIT']);

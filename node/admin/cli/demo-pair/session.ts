@@ -40,11 +40,11 @@ export class Session {
     for (const gateway of this.#gateways) gateway.on('down', (cause) => this.#onDown(gateway, cause));
     const releaseKeys = readKeys({
       onToggle: (gateway) =>
-        this.#performForKey({
+        this.#performInBackground({
           action: this.#getGateway(gateway).state === 'down' ? 'start' : 'crash',
           gateway,
         }),
-      onRestart: (gateway) => this.#performForKey({ action: 'restart', gateway }),
+      onRestart: (gateway) => this.#performInBackground({ action: 'restart', gateway }),
       onQuit: () => interrupts.request(),
     });
     const refresh = setInterval(() => this.#refresh(), REFRESH_MS);
@@ -75,7 +75,7 @@ export class Session {
     return result;
   }
 
-  #performForKey(request: ControlRequest): void {
+  #performInBackground(request: ControlRequest): void {
     this.perform(request).catch((error: unknown) => {
       if (!(error instanceof CommandFailed)) throw error;
       if (!this.#hasEnded) this.#screen.event(error.message); // Quitting interrupts a start.

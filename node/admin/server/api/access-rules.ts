@@ -49,14 +49,14 @@ export interface Permission {
   readonly role: Role | null;
 }
 
-const SEE_CONTENT = 'see-quarantined-content';
+const VIEW_CONTENT_PERMISSION = 'see-quarantined-content';
 
 /** The permissions from which custom roles are built. */
 export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap(
   (area): Permission[] => {
     const role = AREA_ROLES[area];
     // Each preview is recorded and is therefore a `change`, although the operator only views a message.
-    if (area === 'quarantined-content') return [{ name: SEE_CONTENT, area, role }];
+    if (area === 'quarantined-content') return [{ name: VIEW_CONTENT_PERMISSION, area, role }];
     const viewPermission = { name: `see-${area}`, area, role: null };
     const changePermissions = role === null ? [] : [{ name: `change-${area}`, area, role }];
     return area === 'ediscovery' ? changePermissions : [viewPermission, ...changePermissions]; // It has nothing to view.
@@ -75,8 +75,8 @@ export function allowedRoles(procedure: ProcedureMeta): readonly Role[] | 'all' 
   const area = procedureArea(procedure);
   const areaRole = area && AREA_ROLES[area];
   const areaRoles = areaRole ? [areaRole] : [];
-  const operators = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRoles);
-  return changes ? operators : [...operators, 'auditor'];
+  const operatorRoles = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRoles);
+  return changes ? operatorRoles : [...operatorRoles, 'auditor'];
 }
 
 /** A permission to change an area includes the permission to view it. */
@@ -99,7 +99,7 @@ interface Rights {
 
 function grantedPermissions({ permissions = [], keptPermissions = [] }: Rights): Permission[] {
   // Whoever previews messages must be able to find them.
-  const implied = permissions.includes(SEE_CONTENT) ? ['see-queue'] : [];
+  const implied = permissions.includes(VIEW_CONTENT_PERMISSION) ? ['see-queue'] : [];
   const names = [...permissions, ...keptPermissions, ...implied];
   return PERMISSIONS.filter(({ name }) => names.includes(name));
 }
@@ -115,17 +115,17 @@ export class AccessRules {
   allowedProcedures(rights: Rights): ReadonlySet<string> {
     const { roles, organisation } = rights;
     const granted = grantedPermissions(rights);
-    const byPermission = (procedure: Procedure): boolean =>
+    const isPermitted = (procedure: Procedure): boolean =>
       granted.some((permission) => permits(permission, procedure));
     const isApprover = this.procedures.some(
-      (procedure) => procedure.changes && approvedAction(procedure) && byPermission(procedure),
+      (procedure) => procedure.changes && approvedAction(procedure) && isPermitted(procedure),
     );
     const allowed = this.procedures.filter((procedure) => {
       if (organisation !== null && procedure.scope !== 'organisation') return false;
       const requiredRoles = allowedRoles(procedure);
       if (requiredRoles === 'all' || roles.includes('administrator')) return true;
       if (requiredRoles.some((role) => roles.includes(role))) return true;
-      return procedure.access === 'approver' ? isApprover : byPermission(procedure);
+      return procedure.access === 'approver' ? isApprover : isPermitted(procedure);
     });
     return new Set(allowed.map(({ name }) => name));
   }

@@ -11,7 +11,7 @@
  */
 
 import type { Message } from '#domain/kernel/text/message.ts';
-import { type FactsArgument, type RefusalText, refusalText, type TextCode } from './refusal-text.ts';
+import { type ParamsArgument, type RefusalText, refusalText, type TextCode } from './refusal-text.ts';
 
 export interface Actor {
   /** `operator/<id>` or `cli`. */
@@ -45,12 +45,12 @@ export type RefusalCode =
   | 'unavailable' // a required process is not responding
   | 'not-writable'; // the event log is not writable
 
-/** An expected refusal. Its text is shown to the operator, so its facts must never contain a secret. */
+/** An expected refusal. Its text is shown to the operator, so its parameters must never contain a secret. */
 export class AdminRefusal<Text extends TextCode = TextCode> extends Error implements RefusalText {
   readonly code: RefusalCode;
   readonly messageCode: Message;
-  constructor(code: RefusalCode, text: Text | RefusalText, ...facts: FactsArgument<Text>) {
-    const { message, messageCode } = typeof text === 'string' ? refusalText(text, ...facts) : text;
+  constructor(code: RefusalCode, text: Text | RefusalText, ...params: ParamsArgument<Text>) {
+    const { message, messageCode } = typeof text === 'string' ? refusalText(text, ...params) : text;
     super(message);
     this.name = 'AdminRefusal';
     this.code = code;
@@ -58,10 +58,10 @@ export class AdminRefusal<Text extends TextCode = TextCode> extends Error implem
   }
 }
 
-export const needsConfirmation = (): AdminRefusal =>
+export const needsConfirmationError = (): AdminRefusal =>
   new AdminRefusal('needs-confirmation', 'signIn.confirmIdentity');
 
-export const notAvailableInPast = (): AdminRefusal => new AdminRefusal('only-now', 'audit.presentOnly');
+export const notAvailableInPastError = (): AdminRefusal => new AdminRefusal('only-now', 'audit.presentOnly');
 
 export interface Page<T> {
   readonly rows: readonly T[];

@@ -36,11 +36,12 @@ interface AlertKind extends Pick<Alert, 'page' | 'of' | 'isUrgent' | 'isEcho'> {
 }
 
 /** A member does not respond. Most likely it was stopped or is rebooting, so the first command starts it. */
-const START = `Command on {{first}}: ${isPackaged() ? 'systemctl start sealgate' : 'sealgate start'}`;
-const START_WITNESS = 'Command on {{first}}: sealgate witness start';
-const REPLACE = 'Only if it is permanently lost: sealgate cluster replace {{first}} --reason "machine lost"';
-const RECOVER = 'sealgate cluster recover --confirm-dead {{dead}} --reason "machine lost"';
-const RECOVER_IF_LOST = `Only if permanently lost and switched off: ${RECOVER}`;
+const START_HINT = `Command on {{first}}: ${isPackaged() ? 'systemctl start sealgate' : 'sealgate start'}`;
+const START_WITNESS_HINT = 'Command on {{first}}: sealgate witness start';
+const REPLACE_HINT =
+  'Only if it is permanently lost: sealgate cluster replace {{first}} --reason "machine lost"';
+const RECOVER_COMMAND = 'sealgate cluster recover --confirm-dead {{dead}} --reason "machine lost"';
+const RECOVER_HINT = `Only if permanently lost and switched off: ${RECOVER_COMMAND}`;
 
 const cliHint = (args: string): string => args && `Command: sealgate ${args}`;
 const gatewayAlert = (page: string, args = ''): AlertKind => ({
@@ -58,11 +59,11 @@ const echo = (kind: AlertKind): AlertKind => ({ ...kind, isEcho: true });
 
 const NO_MAJORITY_ALERT: AlertKind = {
   ...gatewayAlert('/cluster'),
-  command: `${START}. ${RECOVER_IF_LOST}`,
+  command: `${START_HINT}. ${RECOVER_HINT}`,
   commandByContext: {
-    witness: `${START_WITNESS}. ${RECOVER_IF_LOST}`,
+    witness: `${START_WITNESS_HINT}. ${RECOVER_HINT}`,
     etcd: cliHint('cluster'),
-    alone: `Only if its etcd data is lost, as after a restore: ${RECOVER}`,
+    alone: `Only if its etcd data is lost, as after a restore: ${RECOVER_COMMAND}`,
   },
 };
 
@@ -77,10 +78,10 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'log-damaged': gatewayAlert('/log'),
   'log-not-writable': gatewayAlert('/cluster'),
   'log-notice': gatewayAlert('/cluster'),
-  'gateway-gone': { ...clusterAlert('/cluster'), command: `${START}. ${REPLACE}` },
-  'witness-gone': { ...clusterAlert('/cluster'), command: `${START_WITNESS}. ${REPLACE}` },
-  'one-copy': { ...gatewayAlert('/cluster'), command: `${START}. ${REPLACE}` },
-  'no-second-copy': { ...gatewayAlert('/cluster'), command: START },
+  'gateway-gone': { ...clusterAlert('/cluster'), command: `${START_HINT}. ${REPLACE_HINT}` },
+  'witness-gone': { ...clusterAlert('/cluster'), command: `${START_WITNESS_HINT}. ${REPLACE_HINT}` },
+  'one-copy': { ...gatewayAlert('/cluster'), command: `${START_HINT}. ${REPLACE_HINT}` },
+  'no-second-copy': { ...gatewayAlert('/cluster'), command: START_HINT },
   'pair-apart': NO_MAJORITY_ALERT,
   'no-majority': NO_MAJORITY_ALERT,
   'cut-off': NO_MAJORITY_ALERT,

@@ -8,7 +8,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { TokenBucket } from '#domain/kernel/token-bucket.ts';
 import type { SecurityLog } from './security-log.ts';
 
-const COSTLY_SHARE = 20;
+const COSTLY_LIMIT_DIVISOR = 20;
 
 /** Counts a call and returns 0, or refuses it and returns the number of seconds to wait. */
 export type CallLimits = (actor: string, procedure: { name: string; costly?: true | undefined }) => number;
@@ -25,12 +25,12 @@ export function createCallLimits(
     // Signing out must always work. Passwords and codes have their own lockout.
     if (limit === 0 || name.startsWith('session.')) return 0;
     const atMs = nowMs();
-    const limitFor = (key: string, capacity: number) => ({
+    const getLimit = (key: string, capacity: number) => ({
       bucket: memoised(buckets, key, () => new TokenBucket()),
       rate: { capacity, periodMs: MINUTE_MS },
     });
-    const limits = [limitFor(actor, limit)];
-    if (costly) limits.push(limitFor(`${actor} costly`, Math.ceil(limit / COSTLY_SHARE)));
+    const limits = [getLimit(actor, limit)];
+    if (costly) limits.push(getLimit(`${actor} costly`, Math.ceil(limit / COSTLY_LIMIT_DIVISOR)));
     const waitMs = Math.max(...limits.map(({ bucket, rate }) => bucket.waitMs(rate, atMs)));
     if (waitMs > 0) {
       warn({ actor, procedure: name }, 'rate limit exceeded');

@@ -99,14 +99,14 @@ function fieldLines(label: string, path: string, value: unknown): string[] {
 }
 
 /** The lines of a field that is added (`+`), removed (`-`) or only shown. None if `value` is undefined. */
-export const markedField = (mark: '+' | '-' | ' ', label: string, value: unknown): string[] =>
+export const formatMarkedField = (mark: '+' | '-' | ' ', label: string, value: unknown): string[] =>
   fieldLines(escapeLabel(label), '', value).map((line) => `${mark} ${line}`);
 
 /** A field, or one item of a list. */
 interface Entry {
   readonly path: string;
   /** Unmasked, so that a change within a hidden value is noticed. For comparison only. */
-  readonly exact: string;
+  readonly comparisonKey: string;
   readonly shown: readonly string[];
 }
 
@@ -121,7 +121,7 @@ function flattenEntries(value: unknown, isCompared: boolean, names: readonly str
   const items = Array.isArray(value) && (isCompared || value.length > 0) ? value : [value];
   return items.map((item) => ({
     path,
-    exact: JSON.stringify([path, item], (_, part) => withSortedFields(part)),
+    comparisonKey: JSON.stringify([path, item], (_, part) => withSortedFields(part)),
     shown: fieldLines(names.map(toLabel).join(' › '), path, item),
   }));
 }
@@ -130,16 +130,16 @@ function diffFields(before: object, after: object) {
   const fields = Object.entries(after);
   const compared = Object.fromEntries(fields.filter(([name]) => name in before));
   const context = Object.fromEntries(fields.filter(([name]) => !(name in before)));
-  const old = flattenEntries(before, true);
+  const previous = flattenEntries(before, true);
   const current = flattenEntries(compared, true);
-  const lines = new Map([...old, ...current].map((line) => [line.exact, line]));
+  const lines = new Map([...previous, ...current].map((line) => [line.comparisonKey, line]));
   // The order of list items matters, but the order of fields does not.
-  const sorted = (side: readonly Entry[]): string =>
+  const toSortedText = (side: readonly Entry[]): string =>
     side
       .toSorted((a, b) => a.path.localeCompare(b.path, 'en'))
-      .map(({ exact }) => exact)
+      .map(({ comparisonKey }) => comparisonKey)
       .join('\n');
-  const changes = diffTextLines(sorted(old), sorted(current));
+  const changes = diffTextLines(toSortedText(previous), toSortedText(current));
   return {
     context: flattenEntries(context, false),
     changes: changes.map(({ kind, text }) => ({ kind, ...lines.get(text)! })),

@@ -10,7 +10,7 @@ interface Deps {
     head(level: 'quorum'): Promise<{ readonly position: bigint }>;
     status(): Promise<{ readonly writable: boolean }>;
   };
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
 }
 
 /**
@@ -19,7 +19,7 @@ interface Deps {
  */
 export async function waitForCluster({ ledger, feed }: Deps): Promise<void> {
   const catchUp = async (): Promise<void> => {
-    if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);
+    if ((await ledger.status()).writable) await feed.waitForPosition((await ledger.head('quorum')).position);
   };
   await withTimeout(catchUp(), WAIT_MS).catch(() => {});
 }

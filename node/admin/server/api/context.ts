@@ -15,6 +15,7 @@ export interface Caller {
   /** For `cli`, the system user that the command reports. */
   readonly systemUser?: string;
   readonly roles: readonly Role[];
+  /** The names of the caller's custom roles. */
   readonly ownRoles?: readonly string[] | undefined;
   /** The procedures that the caller's roles and organisation allow. */
   readonly procedures: ReadonlySet<string>;
@@ -50,6 +51,7 @@ export interface AdminContext {
   readonly requestIds?: string[];
   /** Null before sign-in. */
   readonly caller: Caller | null;
+  /** The client's address. */
   readonly address: string;
   /** The point in time that the request asks about, as written. */
   readonly at?: string | undefined;

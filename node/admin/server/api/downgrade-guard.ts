@@ -24,7 +24,7 @@ export function withDowngradeGuard(ledger: LedgerPort, models: ReadModels): Ledg
     ...ledger,
     async append(batch, expect) {
       checkFormat(models, requiredFormat(batch));
-      markTakenEffect();
+      markCallIrreversible();
       return ledger.append(batch, expect);
     },
   };
@@ -52,14 +52,14 @@ export function checkLogFormatFor(
 }
 
 /** From here on, the current call is not refused, because it could not be repeated. */
-export function markTakenEffect(): void {
+export function markCallIrreversible(): void {
   const call = currentCall.getStore();
   if (call?.state === 'watched') call.state = 'released';
 }
 
 /** Uses the read models, because some actions must work while the ledger is down. */
-function checkFormat(models: ReadModels, needed: number): void {
+function checkFormat(models: ReadModels, neededFormat: number): void {
   const call = currentCall.getStore();
-  if (call?.state === 'watched' && needed > models.signIn.logFormat) call.state = 'refused';
+  if (call?.state === 'watched' && neededFormat > models.signIn.logFormat) call.state = 'refused';
   if (call?.state === 'refused') throw downgradeRefusal();
 }

@@ -6,7 +6,7 @@ import { TRPCError } from '@trpc/server';
 import { type ApprovableAction, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessChange } from '#domain/partners/notices/access-notice.ts';
 import type { Procedure } from './access-rules.ts';
-import { type Actor, needsConfirmation } from './admin-request.ts';
+import { type Actor, needsConfirmationError } from './admin-request.ts';
 import { changedPaths, describeChange, hasHiddenValues } from './change-text.ts';
 import type { AdminContext, AdminServices } from './context.ts';
 import type { Exposure } from './procedure-meta.ts';
@@ -18,9 +18,9 @@ interface Hooks<Input> {
   /** False for a harmless call, such as a dry run. */
   readonly when?: Hook<Input, boolean>;
   /** What an approval is valid for. Defaults to the input without `reason` and, with `before`, without `version`. */
-  readonly binds?: Hook<Input, object>;
+  readonly approvalScope?: Hook<Input, object>;
   /** What the approver sees. Defaults to what the approval is valid for. */
-  readonly shows?: Hook<Input, object>;
+  readonly describe?: Hook<Input, object>;
   /** The current values of some of the fields shown. Of those fields, the approver sees only the differences. */
   readonly before?: Hook<Input, object>;
   /** With `before`: the call is harmless if all differences are at or below these dotted paths. */
@@ -33,7 +33,7 @@ interface Hooks<Input> {
 
 export const exposure = <Input>(act: ApprovableAction, hooks: Hooks<Input>): Exposure => ({ act, ...hooks });
 
-export const weakening = <Input>(hooks: Pick<Hooks<Input>, 'when' | 'shows'>): object => hooks;
+export const weakening = <Input>(hooks: Pick<Hooks<Input>, 'when' | 'describe'>): object => hooks;
 
 const STORED_INPUT_CHARS_MAX = 200_000;
 
@@ -52,7 +52,7 @@ interface GuardedCall<Result> {
 }
 
 /** Runs a call that declares `weakens`, with a record that raises the alert. */
-export async function runReported<Result>(
+export async function runWithAlert<Result>(
   { access, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
@@ -61,13 +61,13 @@ export async function runReported<Result>(
   const { reason = '', ...input } = await validateInput(procedure, rawInput);
   const actor = createActor(reason);
   if (hooks.when && !(await hooks.when(input, services, actor))) return run();
-  const shown = (await hooks.shows?.(input, services, actor)) ?? input;
-  const about = { procedure: name, change: describeChange({}, shown) };
+  const displayedFields = (await hooks.describe?.(input, services, actor)) ?? input;
+  const about = { procedure: name, change: describeChange({}, displayedFields) };
   return services.guard.withoutApproval({ act: 'stop-encryption', about }, actor, run);
 }
 
 /** Runs a call that declares `exposes` if it is harmless or approved, and notifies the affected users. Otherwise rejects. */
-export async function runGuarded<Result>(
+export async function runWithApproval<Result>(
   { access, caller, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
@@ -84,18 +84,18 @@ export async function runGuarded<Result>(
     Object.fromEntries(Object.entries(fields).filter(([field]) => !omitted.includes(field)));
 
   if (hooks.when && !(await hooks.when(input, services, actor))) return run();
-  const bound = (await hooks.binds?.(input, services, actor)) ?? withoutOmitted(input);
-  const shown = (await hooks.shows?.(input, services, actor)) ?? bound;
+  const approvedInput = (await hooks.approvalScope?.(input, services, actor)) ?? withoutOmitted(input);
+  const displayedFields = (await hooks.describe?.(input, services, actor)) ?? approvedInput;
   const before = (await hooks.before?.(input, services, actor)) ?? {};
   const { harmless } = hooks;
   const isHarmless = (path: string) => harmless?.some((prefix) => `${path}.`.startsWith(`${prefix}.`));
-  if (harmless && changedPaths(before, shown).every(isHarmless)) return run();
+  if (harmless && changedPaths(before, displayedFields).every(isHarmless)) return run();
 
-  if (services.guard.protectsContent() && caller?.session?.isRecent === false) throw needsConfirmation();
+  if (services.guard.protectsContent() && caller?.session?.isRecent === false) throw needsConfirmationError();
   async function runAndNotify(): Promise<Result> {
-    const affected = (await hooks.notifies?.(input, services, actor)) ?? [];
+    const affectedUsers = (await hooks.notifies?.(input, services, actor)) ?? [];
     const result = await run();
-    if (affected.length > 0) await services.guard.notify(affected, createActor(''));
+    if (affectedUsers.length > 0) await services.guard.notify(affectedUsers, createActor(''));
     return result;
   }
   if (!isAccessAction(act)) return runAndNotify();
@@ -107,7 +107,7 @@ export async function runGuarded<Result>(
     !hooks.mustRepeat &&
     json.length <= STORED_INPUT_CHARS_MAX &&
     !hasHiddenValues(stored);
-  const about = { procedure: name, change: describeChange(before, shown) };
+  const about = { procedure: name, change: describeChange(before, displayedFields) };
   const call = mayStore ? { procedure: name, input: json } : undefined;
-  return services.guard.withApproval({ act, about, exactly: bound, call }, actor, runAndNotify);
+  return services.guard.withApproval({ act, about, boundInput: approvedInput, call }, actor, runAndNotify);
 }

@@ -12,14 +12,14 @@ export interface PeerRequest<Params, Result, Parsed = Params> {
   readonly result: z.ZodType<Result>;
 }
 
-const message: z.ZodType<Message> = z.lazy(() => {
-  const part = z.union([z.string(), message]);
+const messageSchema: z.ZodType<Message> = z.lazy(() => {
+  const part = z.union([z.string(), messageSchema]);
   const params = z.record(z.string(), z.union([part, z.number(), z.array(part)]));
   return z.object({ code: z.string(), params: params.exactOptional() });
 });
 
 /** The code of a refusal in a response. Earlier versions send none, and a malformed one is ignored. */
-export const peerMessageCode = message.optional().catch(undefined);
+export const peerMessageCode = messageSchema.optional().catch(undefined);
 
 export function definePeerRequest<Params extends object, Result, Parsed>(
   name: string,
@@ -31,13 +31,13 @@ export function definePeerRequest<Params extends object, Result, Parsed>(
 
 /** Returns null if the gateway does not respond in time, does not know the request, or sends an invalid response. */
 export async function sendRequest<Params, Result>(
-  others: Pick<PeerProxyClient, 'waiting'>,
+  peerProxy: Pick<PeerProxyClient, 'adminRequest'>,
   node: string,
   { name, result }: PeerRequest<Params, Result, unknown>,
   params: NoInfer<Params> & { readonly ask?: never },
   timeoutMs: number = PEER_QUERY_TIMEOUT_MS,
 ): Promise<Result | null> {
-  const response = await others.waiting(node, JSON.stringify({ ask: name, ...params }), timeoutMs);
+  const response = await peerProxy.adminRequest(node, JSON.stringify({ ask: name, ...params }), timeoutMs);
   return result.safeParse(parseJsonOrNull(response ?? 'null')).data ?? null;
 }
 
@@ -47,7 +47,7 @@ export interface PeerHandler {
   respond(params: unknown): Promise<unknown>;
 }
 
-const notUnderstood = (): Error => Object.assign(new Error('not understood'), { code: 'malformed' });
+const malformedRequestError = (): Error => Object.assign(new Error('not understood'), { code: 'malformed' });
 
 export function peerHandler<Result, Parsed>(
   request: PeerRequest<unknown, Result, Parsed>,
@@ -57,14 +57,16 @@ export function peerHandler<Result, Parsed>(
     name: request.name,
     async respond(params) {
       const parsed = request.params.safeParse(params);
-      if (!parsed.success) throw notUnderstood();
+      if (!parsed.success) throw malformedRequestError();
       return handle(parsed.data);
     },
   };
 }
 
 /** Serves exactly the requests of these handlers. Any other, or an invalid one, rejects with the code `malformed`. */
-export function peerRequestTable(handlers: readonly PeerHandler[]): (request: unknown) => Promise<unknown> {
+export function createPeerRequestDispatcher(
+  handlers: readonly PeerHandler[],
+): (request: unknown) => Promise<unknown> {
   const table = new Map<unknown, PeerHandler>();
   for (const handler of handlers) {
     if (table.has(handler.name)) throw new Error(`the peer request ${handler.name} has two handlers`);
@@ -73,7 +75,7 @@ export function peerRequestTable(handlers: readonly PeerHandler[]): (request: un
   return async (request) => {
     const { ask, ...params } = (request ?? {}) as { readonly ask?: unknown };
     const handler = table.get(ask);
-    if (!handler) throw notUnderstood();
+    if (!handler) throw malformedRequestError();
     return handler.respond(params);
   };
 }

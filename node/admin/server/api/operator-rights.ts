@@ -21,7 +21,7 @@ export function getOperatorRights(
 }
 
 /** The operators who may give four-eyes approval: neither the break-glass account nor an organisation's operators. */
-export const gatewayApprovers = ({ operators, signIn }: ServiceDeps['models']) =>
+export const listGatewayApprovers = ({ operators, signIn }: ServiceDeps['models']) =>
   [...operators.all()].filter(
     ({ status, operatorId, organisation = null }) =>
       status === 'enabled' && operatorId !== signIn.settings.breakGlass && organisation === null,

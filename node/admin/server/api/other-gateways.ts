@@ -71,10 +71,13 @@ export async function listKeyHoldingGateways(
   if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
   // A standalone gateway is in no member list, but it signed every event.
   return (await ledger.read(models.position, 1)).map(({ node }) => {
-    const current = past.today.gateways;
+    const currentGateways = past.currentModels.gateways;
     return {
       node,
-      name: current.members.length === 0 ? settings.node : (current.member(node)?.name ?? node),
+      name:
+        currentGateways.members.length === 0
+          ? settings.node
+          : (currentGateways.findMember(node)?.name ?? node),
     };
   });
 }

@@ -45,7 +45,7 @@ export interface AuditedResponse {
   readonly onlyExports?: true;
 }
 
-export const secret = (...fields: string[]): AuditedResponse => ({ type: 'SecretShown', fields });
+export const secretDisclosure = (...fields: string[]): AuditedResponse => ({ type: 'SecretShown', fields });
 export const dataExport = (...fields: string[]): AuditedResponse => ({ type: 'DataExported', fields });
 /** `fields` are the filters. The input `isExport` makes it an export. */
 export const traceSearch = (...fields: string[]): AuditedResponse => ({ type: 'TracesSearched', fields });
@@ -59,6 +59,7 @@ export const listExport = (...fields: string[]): AuditedResponse => ({
 
 /** Created by `exposure` (exposure.ts). */
 export interface Exposure {
+  /** The action under which the call is approved. */
   readonly act: ApprovableAction;
 }
 
@@ -83,7 +84,7 @@ interface Declaration {
    */
   readonly scope: 'gateway' | 'organisation';
   /**
-   * Whether the response contains a secret or an export. With `secret(…)` or `dataExport(…)` the server records every successful
+   * Whether the response contains a secret or an export. With `secretDisclosure(…)` or `dataExport(…)` the server records every successful
    * call, and with `traceSearch(…)` every new search; `recordedAs` names the event with which the handler records it instead.
    */
   readonly discloses: 'nothing' | AuditedResponse | { readonly recordedAs: string };

@@ -33,7 +33,7 @@ export function createSpreadsheetDecoder(codePage: string | null): (block: Uint8
   let detected: TextEncoding | undefined;
   let linesBefore = 0;
   let hasUtf8 = false;
-  let notUnicode: AdminRefusal | null = null;
+  let encodingError: AdminRefusal | null = null;
   return (block) => {
     detected ??= detectTextEncoding(block);
     const result = decodeText(block, detected);
@@ -43,19 +43,19 @@ export function createSpreadsheetDecoder(codePage: string | null): (block: Uint8
         problem: result.reason,
       });
       if (detected !== 'utf-8' || block.includes(0)) throw refusal;
-      notUnicode ??= refusal;
+      encodingError ??= refusal;
     }
     const unicode = result.kind === 'text' ? result.text : new TextDecoder().decode(block);
     hasUtf8 ||= /[\u0080-\ufffc]/.test(unicode);
     // Concatenated files with different encodings: either choice would corrupt some names.
-    if (notUnicode && hasUtf8 && codePage === null) throw notUnicode;
+    if (encodingError && hasUtf8 && codePage === null) throw encodingError;
     const fallback = codePage ?? 'windows-1252';
     const decoded = result.kind === 'text' ? unicode : new TextDecoder(fallback).decode(block);
     linesBefore += decoded.match(/\r\n?|\n/g)?.length ?? 0;
     return {
       text: decoded,
-      encoding: notUnicode ? fallback : detected,
-      isAssumed: notUnicode !== null && codePage === null,
+      encoding: encodingError ? fallback : detected,
+      isAssumed: encodingError !== null && codePage === null,
     };
   };
 }
@@ -68,7 +68,7 @@ export const parseCsvRows = (text: string): TableRow[] => createCsvReader()(text
  * quoted cell may follow spaces, as in `a, "Doe, Jo"`. That does not suit passwords, which may begin with a space.
  */
 export function createCsvReader({
-  skipsSpaces = false,
+  skipsSpaces: skipLeadingSpaces = false,
 } = {}): (block: string, isLast: boolean) => TableRow[] {
   let separator: string | undefined;
   let line = 1;
@@ -84,7 +84,7 @@ export function createCsvReader({
       separator = declared ?? detectSeparator(pending);
     }
     const lines = pending.split('\n');
-    const { records, isComplete } = parseRecords(pending, separator, skipsSpaces);
+    const { records, isComplete } = parseRecords(pending, separator, skipLeadingSpaces);
     const rows: TableRow[] = [];
     let lineOffset = 0;
     for (const cells of records) {
@@ -93,12 +93,12 @@ export function createCsvReader({
         1,
       );
       if (hasStrayQuote(cells, lines.slice(lineOffset, lineOffset + span), separator))
-        throw unclosedQuote(line + lineOffset);
+        throw unclosedQuoteError(line + lineOffset);
       if (cells.length > 1 || cells[0] !== '') rows.push({ line: line + lineOffset, cells });
       lineOffset += span;
     }
     line += lineOffset;
-    if (!isComplete && isLast) throw unclosedQuote(line);
+    if (!isComplete && isLast) throw unclosedQuoteError(line);
     // A quoted cell continues in the next block. Waiting until the text has doubled keeps the cost linear.
     pending = isComplete ? '' : lines.slice(lineOffset).join('\n');
     retryLength = 2 * pending.length;
@@ -106,7 +106,7 @@ export function createCsvReader({
   };
 }
 
-const unclosedQuote = (line: number): AdminRefusal =>
+const unclosedQuoteError = (line: number): AdminRefusal =>
   new AdminRefusal('malformed', 'tables.unclosedQuote', { line });
 
 /** Incomplete text ends inside a quoted cell. */
@@ -117,7 +117,7 @@ function parseRecords(
 ): { records: string[][]; isComplete: boolean } {
   const records: string[][] = [];
   try {
-    const on_record = (cells: string[]): null => {
+    const onRecord = (cells: string[]): null => {
       records.push(cells);
       return null;
     };
@@ -127,7 +127,7 @@ function parseRecords(
       record_delimiter: '\n',
       relax_column_count: true,
       relax_quotes: true,
-      on_record,
+      on_record: onRecord,
     });
     return { records, isComplete: true };
   } catch (error) {
@@ -142,9 +142,10 @@ function parseRecords(
  * Quotation marks within a cell are tolerated: `5" disk`, `"Doe, Jo" <jo@example.org>`.
  */
 function hasStrayQuote(cells: readonly string[], lines: readonly string[], separator: string): boolean {
-  const isRow = (text: string): boolean =>
+  const looksLikeRow = (text: string): boolean =>
     text.includes('@') && text.split(separator).length === cells.length;
-  if (lines.length > 1 && cells.length > 1 && lines.every((text) => text === '' || isRow(text))) return true;
+  if (lines.length > 1 && cells.length > 1 && lines.every((text) => text === '' || looksLikeRow(text)))
+    return true;
   return cells.some(
     (cell) =>
       cell.startsWith('"') &&

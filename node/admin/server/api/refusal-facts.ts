@@ -1,10 +1,10 @@
-/** The placeholder values ("facts") of each text in `locales/en/admin/errors.json` that has placeholders. A test compares both files. */
+/** The placeholder values of each text in `locales/en/admin/errors.json` that has placeholders. A test compares both files. */
 import type { Message } from '#domain/kernel/text/message.ts';
 
 /** A text inside another: a refusal's text, or any error. A string is quoted as it is. */
 export type Cause = string | { readonly message: string; readonly messageCode?: Message | undefined };
 
-export interface RefusalFacts {
+export interface RefusalParams {
   'approvals.actionsForbidden': { actions: readonly string[] };
   'approvals.requested': { id: string };
   'approvals.requestedApplicable': { id: string };

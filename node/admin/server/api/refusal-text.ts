@@ -1,5 +1,5 @@
 /**
- * The texts of refusals: a code from `locales/<language>/admin/errors.json` with its facts, next to the English text that the API and
+ * The texts of refusals: a code from `locales/<language>/admin/errors.json` with its parameters, next to the English text that the API and
  * the CLI return. See docs/development/adr/0022-messages-are-codes.md.
  */
 import {
@@ -13,7 +13,7 @@ import {
 } from '#domain/kernel/text/message.ts';
 import clusterCatalogue from '#locales/en/admin/cluster-errors.json' with { type: 'json' };
 import catalogue from '#locales/en/admin/errors.json' with { type: 'json' };
-import type { Cause, RefusalFacts } from './refusal-facts.ts';
+import type { Cause, RefusalParams } from './refusal-facts.ts';
 
 export interface RefusalText {
   /** In English. */
@@ -24,29 +24,32 @@ export interface RefusalText {
 export type TextCode = CodeOf<typeof catalogue.refused>;
 
 /** The code of a text without placeholders. */
-export type PlainTextCode = Exclude<TextCode, keyof RefusalFacts>;
+export type PlainTextCode = Exclude<TextCode, keyof RefusalParams>;
 
-export type FactsArgument<Code extends TextCode> = [Code] extends [keyof RefusalFacts]
-  ? [facts: RefusalFacts[Code]]
+export type ParamsArgument<Code extends TextCode> = [Code] extends [keyof RefusalParams]
+  ? [params: RefusalParams[Code]]
   : [];
 
-type Fact = Cause | number | readonly string[];
+type ParamValue = Cause | number | readonly string[];
 
 // Both are built on first use, because most CLI commands that load this module never need them.
 let format: Format<typeof catalogue.refused> | undefined;
 let codesByText: ReadonlyMap<string, string> | undefined;
 
-export function refusalText<Code extends TextCode>(code: Code, ...[facts]: FactsArgument<Code>): RefusalText {
+export function refusalText<Code extends TextCode>(
+  code: Code,
+  ...[values]: ParamsArgument<Code>
+): RefusalText {
   format ??= createFormatter(catalogue.refused);
-  if (!facts) return { message: format(code), messageCode: { code: `refused.${code}` } };
-  const english: Record<string, Param> = {};
+  if (!values) return { message: format(code), messageCode: { code: `refused.${code}` } };
+  const englishParams: Record<string, Param> = {};
   const params: Record<string, Param> = {};
-  for (const [name, fact] of Object.entries<Fact>(facts)) {
-    const isText = typeof fact === 'object' && 'message' in fact;
-    english[name] = isText ? fact.message : fact;
-    params[name] = isText ? (findMessageCode(fact) ?? fact.message) : fact;
+  for (const [name, value] of Object.entries<ParamValue>(values)) {
+    const isText = typeof value === 'object' && 'message' in value;
+    englishParams[name] = isText ? value.message : value;
+    params[name] = isText ? (findMessageCode(value) ?? value.message) : value;
   }
-  return { message: format(code, english), messageCode: { code: `refused.${code}`, params } };
+  return { message: format(code, englishParams), messageCode: { code: `refused.${code}`, params } };
 }
 
 /** Errors from other processes and older gateways carry only English text. It has a code if a catalogue contains exactly that text. */

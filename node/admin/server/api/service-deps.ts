@@ -23,7 +23,7 @@ export interface ServiceDeps extends ProcessContext, Pick<SystemQueuePorts, 'sys
   readonly feed: ModelsFeed;
   readonly nowMs: () => number;
   /** Set in a past view: its time, and the current read models. */
-  readonly past?: { readonly atMs: number; readonly today: ReadModels };
+  readonly past?: { readonly atMs: number; readonly currentModels: ReadModels };
 }
 
 /** The current time, or that of the past view. */
@@ -127,8 +127,8 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   command: Undated<C>,
   actor: Actor,
 ): Promise<S> {
-  const dated = { ...command, at: command.at ?? actor.atMs } as C;
-  const result = await execute(deps.ledger, decider, stream, dated, actor).catch(throwRefusal);
+  const timedCommand = { ...command, at: command.at ?? actor.atMs } as C;
+  const result = await execute(deps.ledger, decider, stream, timedCommand, actor).catch(throwRefusal);
   if (result.kind === 'refused') throw refusal(result.refusal);
   await awaitReadModels(deps);
   return result.state;
@@ -147,7 +147,7 @@ export async function recordSetting<Value>(
 /** Waits until the read models have reached the head of the event log. */
 export async function awaitReadModels(deps: Pick<ServiceDeps, 'ledger' | 'feed'>): Promise<void> {
   const { position } = await deps.ledger.head();
-  await deps.feed.reached(position);
+  await deps.feed.waitForPosition(position);
 }
 
 /** Converts expected errors of the ledger and the `keys` process to refusals. Other errors are returned unchanged. */
@@ -188,8 +188,11 @@ export function paginate<T>(
   rows: readonly T[],
   request: { page: number; pageRows: number; order?: string | undefined },
 ): { rows: T[]; total: number } {
-  const from = request.page * request.pageRows;
-  return { rows: sortedRows(rows, request.order).slice(from, from + request.pageRows), total: rows.length };
+  const offset = request.page * request.pageRows;
+  return {
+    rows: sortedRows(rows, request.order).slice(offset, offset + request.pageRows),
+    total: rows.length,
+  };
 }
 
 export function matchesSearch(search: string, ...texts: readonly string[]): boolean {

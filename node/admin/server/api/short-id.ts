@@ -33,9 +33,9 @@ export function resolveShortId<C extends Candidate>(
   notFound: PlainTextCode | RefusalText,
 ): C {
   const matches = matchShortId(input, candidates);
-  const [first, ...others] = matches;
+  const [first, ...otherMatches] = matches;
   if (first === undefined) throw new AdminRefusal('unknown', notFound);
-  if (others.length === 0) return first;
+  if (otherMatches.length === 0) return first;
   const descriptions = matches
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));

@@ -14,9 +14,14 @@ export function sortedRows<Row>(rows: readonly Row[], order: string | undefined)
   const sign = order.startsWith('-') ? -1 : 1;
   const field = order.replace(/^-/, '') as keyof Row;
   return rows.toSorted((a, b) => {
-    const x = a[field] ?? null;
-    const y = b[field] ?? null;
-    if (x === null || y === null) return Number(x === null) - Number(y === null);
-    return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
+    const left = a[field] ?? null;
+    const right = b[field] ?? null;
+    if (left === null || right === null) return Number(left === null) - Number(right === null);
+    return (
+      sign *
+      (typeof left === 'number' && typeof right === 'number'
+        ? left - right
+        : compare(String(left), String(right)))
+    );
   });
 }

@@ -11,14 +11,14 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
   type Actor,
   AdminRefusal,
-  needsConfirmation,
-  notAvailableInPast,
+  needsConfirmationError,
+  notAvailableInPastError,
   type RefusalCode,
 } from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
 import { describeDisclosure } from './describe-disclosure.ts';
 import { runKeepingLogFormat } from './downgrade-guard.ts';
-import { runGuarded, runReported } from './exposure.ts';
+import { runWithAlert, runWithApproval } from './exposure.ts';
 import { toInvalidField } from './invalid-field.ts';
 import {
   type ChangeDeclaration,
@@ -83,7 +83,8 @@ const withRefusals = t.middleware(async ({ next }) => {
 
 const withAccess = t.middleware(({ path, ctx, meta, next }) => {
   ctx.countCall?.({ name: path, costly: meta?.costly });
-  if (!(ctx.caller ? ctx.caller.procedures.has(path) : meta?.access === 'public')) {
+  const isAllowed = ctx.caller ? ctx.caller.procedures.has(path) : meta?.access === 'public';
+  if (!isAllowed) {
     if (ctx.caller)
       ctx.log.warn({ actor: ctx.caller.actor, address: ctx.address, procedure: path }, 'call refused');
     throw ctx.caller
@@ -98,7 +99,7 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
   }
   // The CLI and API tokens have no session and are never asked to authenticate again.
   const session = ctx.caller?.session;
-  if (meta?.dangerous && session?.confirmsDangerous && !session.isRecent) throw needsConfirmation();
+  if (meta?.dangerous && session?.confirmsDangerous && !session.isRecent) throw needsConfirmationError();
   return next();
 });
 
@@ -109,7 +110,7 @@ const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   if (meta?.changes) throw new AdminRefusal('only-now', 'audit.pastIsReadOnly');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
-  if (!meta?.past) throw notAvailableInPast();
+  if (!meta?.past) throw notAvailableInPastError();
   return ctx.services.past.withView(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );
@@ -173,8 +174,8 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
 const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
   const action = meta && exposedAction(meta);
   const isGuarded = action && ctx.services.guard.isGuarded(action);
-  const isReported = meta?.weakens && ctx.services.guard.protectsContent();
-  if (!isGuarded && !isReported) return next();
+  const raisesAlert = meta?.weakens && ctx.services.guard.protectsContent();
+  if (!isGuarded && !raisesAlert) return next();
   const call = {
     name: path,
     rawInput: await getRawInput(),
@@ -185,8 +186,8 @@ const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) =>
     if (!result.ok) throw result.error;
     return result;
   }
-  const run = isReported ? () => runReported(ctx, { ...call, run: handle }) : handle;
-  return isGuarded ? runGuarded(ctx, { ...call, run }) : run();
+  const run = raisesAlert ? () => runWithAlert(ctx, { ...call, run: handle }) : handle;
+  return isGuarded ? runWithApproval(ctx, { ...call, run }) : run();
 });
 
 const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>

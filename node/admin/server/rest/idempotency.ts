@@ -58,11 +58,11 @@ export function createIdempotentRunner(
         atMs: command.at,
       });
     const previous = await loadState(ledger, apiRequestDecider, stream).catch(throwRefusal);
-    if (previous.begun !== null && previous.begun.digest !== digest)
+    if (previous.started !== null && previous.started.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
     const stored = cache.get(stream) ?? previous.ended?.answer ?? null;
     if (stored !== null) return { json: decryptResponse(request, stored), isReplay: true };
-    await refuseSecondRun(deps, previous, actor).catch(throwRefusal);
+    await rejectRepeatedRun(deps, previous, actor).catch(throwRefusal);
 
     const attempt = previous.attempts + 1;
     const position = String((await ledger.head().catch(throwRefusal)).position);
@@ -90,11 +90,7 @@ export function createIdempotentRunner(
 const inProgressProblem = (): Problem =>
   new Problem('under-way', 'A request with this Idempotency-Key is in progress.');
 
-async function refuseSecondRun(
-  deps: Deps,
-  { begun: started, ended }: ApiRequest,
-  actor: string,
-): Promise<void> {
+async function rejectRepeatedRun(deps: Deps, { started, ended }: ApiRequest, actor: string): Promise<void> {
   if (started === null || ended?.outcome === 'refused') return;
   if (ended?.outcome === 'done')
     throw new Problem(

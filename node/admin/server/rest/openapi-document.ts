@@ -10,7 +10,7 @@ export const API_ROOT = '/api/v1';
 export const IDEMPOTENCY_KEY = /^[!-~]{1,255}$/;
 export const COMPONENTS = '#/components/schemas/';
 
-const CONTROLS = '\\x00-\\x1f\\x7f-\\x9f';
+const CONTROL_CHARACTERS = '\\x00-\\x1f\\x7f-\\x9f';
 
 export type Schema = Record<string, unknown>;
 
@@ -89,17 +89,26 @@ function buildOperation(
 ): object {
   const { name, changes, input } = procedure;
   assert(response, `the response of ${name} has no schema`);
-  const [topic, ...steps] = name.split('.');
+  const [topic, ...nameParts] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, character: string) => character.toUpperCase());
   const access = allowedRoles(procedure);
   const roles = access === 'all' ? 'all' : ['administrator', ...access].join(', ');
   const json = (schema: Schema) => ({ 'application/json': { schema } });
   const problem = { $ref: '#/components/responses/Problem' };
+  const description = [
+    changes ? 'Makes changes.' : 'Read-only.',
+    ...(procedure.costly ? ['Has the rate limit for costly calls.'] : []),
+    `Scopes: ${scopesAllowing(procedure).join(', ')}.`,
+    ...(procedure.exposes && !procedure.dangerous
+      ? ['With content protection, only the first applies.']
+      : []),
+    `Roles of the token's creator: ${roles}.`,
+  ].join(' ');
   return {
     operationId,
     tags: [topic],
-    summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (character) => ` ${character.toLowerCase()}`)}`,
-    description: `${changes ? 'Makes changes.' : 'Read-only.'}${procedure.costly ? ' Has the rate limit for costly calls.' : ''} Scopes: ${scopesAllowing(procedure).join(', ')}.${procedure.exposes && !procedure.dangerous ? ' With content protection, only the first applies.' : ''} Roles of the token's creator: ${roles}.`,
+    summary: `${topic}: ${nameParts.join(' ').replace(/[A-Z]/g, (character) => ` ${character.toLowerCase()}`)}`,
+    description,
     ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
     ...(input && {
       requestBody: {
@@ -130,7 +139,8 @@ function extractComponents(name: string, schema: z.ZodType): Record<string, Sche
     ...root
   } = JSON.parse(text, (key, value: unknown) => {
     // Few languages other than JavaScript know this class by name. It occurs only inside brackets.
-    if (key === 'pattern' && typeof value === 'string') return value.replaceAll('\\p{Cc}', CONTROLS);
+    if (key === 'pattern' && typeof value === 'string')
+      return value.replaceAll('\\p{Cc}', CONTROL_CHARACTERS);
     if (key !== '$ref' || typeof value !== 'string') return value;
     return `${COMPONENTS}${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
   }) as Schema & { $defs?: Record<string, Schema> };

@@ -120,11 +120,11 @@ async function callProcedure(
   return deps.services.tokens.runIdempotent(idempotentCall, run);
 }
 
-const DISCARD_MS = 5_000;
+const DISCARD_TIMEOUT_MS = 5_000;
 
 /** A client that is still sending when the connection closes sees a reset instead of the response. */
 async function discardBody({ raw }: FastifyRequest): Promise<void> {
-  await finished(raw.resume(), { signal: AbortSignal.timeout(DISCARD_MS) }).catch(() => {});
+  await finished(raw.resume(), { signal: AbortSignal.timeout(DISCARD_TIMEOUT_MS) }).catch(() => {});
 }
 
 function sendProblem(

@@ -27,7 +27,7 @@ async function listVisibleTokens({ services, caller }: AdminContext): Promise<To
   );
 }
 
-function availableScopes({ access, caller }: AdminContext): string[] {
+function listAvailableScopes({ access, caller }: AdminContext): string[] {
   const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
   const scopes = [
     ...allowed.flatMap((procedure) => scopesAllowing(procedure)),
@@ -43,7 +43,7 @@ export const tokensRouter = router({
 
   /** The scopes that this operator can grant. */
   scopes: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => availableScopes(ctx),
+    ({ ctx }) => listAvailableScopes(ctx),
   ),
 
   make: change({
@@ -66,14 +66,14 @@ export const tokensRouter = router({
       const organisation = input.organisation ?? callerOrganisation;
       if (callerOrganisation !== null && organisation !== callerOrganisation)
         throw new AdminRefusal('not-allowed', 'tokens.otherOrganisation');
-      const available = availableScopes(ctx);
-      const unknown = scope.filter((entry) => !available.includes(entry));
-      if (unknown.length > 0) {
-        throw new AdminRefusal('malformed', 'tokens.scopeUnavailable', { scopes: unknown });
+      const available = listAvailableScopes(ctx);
+      const unavailableScopes = scope.filter((entry) => !available.includes(entry));
+      if (unavailableScopes.length > 0) {
+        throw new AdminRefusal('malformed', 'tokens.scopeUnavailable', { scopes: unavailableScopes });
       }
       if (organisation !== null && scope.includes(METRICS_SCOPE))
         throw new AdminRefusal('not-allowed', 'tokens.metricsAreGlobal');
-      return ctx.services.tokens.make(
+      return ctx.services.tokens.create(
         { name, scope: [...new Set(scope)], days, organisation },
         actorFromContext(ctx, input.reason),
       );

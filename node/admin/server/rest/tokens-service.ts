@@ -15,7 +15,9 @@ export interface TokenRow {
   readonly scope: readonly string[];
   /** If null, the token sees whatever its creator sees. */
   readonly organisation: string | null;
+  /** When it was created. */
   readonly madeAtMs: number;
+  /** When it expires. */
   readonly untilMs: number;
   /** `suspended`: the identity provider has refused the creator, or has not confirmed them for too long. */
   readonly state: 'valid' | 'expired' | 'revoked' | 'maker-disabled' | 'suspended';
@@ -36,7 +38,7 @@ export function tokensService(deps: ServiceDeps) {
     list: async (): Promise<readonly TokenRow[]> =>
       [...apiTokens.all()].reverse().map((token) => toTokenRow(token, deps)),
     /** The token is returned only here and is never stored. */
-    async make(
+    async create(
       { name, scope, days, organisation }: TokenRequest,
       actor: Actor,
     ): Promise<{ readonly id: string; readonly token: string; readonly untilMs: number }> {
@@ -53,7 +55,7 @@ export function tokensService(deps: ServiceDeps) {
       };
       const created = await perform(deps, apiTokenDecider, apiTokenStream(id), command, actor);
       if (created.status === 'absent') throw new Error('the new token is missing from the read model');
-      return { id, token, untilMs: created.facts.until };
+      return { id, token, untilMs: created.details.until };
     },
     async revoke({ id }: { id: string }, actor: Actor) {
       await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken' }, actor);
@@ -61,7 +63,7 @@ export function tokensService(deps: ServiceDeps) {
     /** Returns the token in any state, or null if it never existed. */
     async find(token: string): Promise<TokenRow | null> {
       const sha256 = hashToken(token);
-      const lookUp = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
+      const lookUp = () => [...apiTokens.all()].find(({ details }) => details.sha256 === sha256);
       const found = lookUp() ?? (await waitForCluster(deps).then(lookUp));
       return found ? toTokenRow(found, deps) : null;
     },
@@ -71,25 +73,25 @@ export function tokensService(deps: ServiceDeps) {
 }
 
 function toTokenRow(token: KnownApiToken, deps: ServiceDeps): TokenRow {
-  const { tokenId: id, maker, scope, organisation, until: untilMs } = token.facts;
+  const { tokenId: id, maker, scope, organisation, until: untilMs } = token.details;
   return {
     id,
     maker,
     scope,
     organisation,
-    madeAtMs: token.madeAt,
+    madeAtMs: token.createdAt,
     untilMs,
     state: getTokenState(token, deps),
   };
 }
 
 function getTokenState(
-  { status, makerDisabled, facts, madeAt }: KnownApiToken,
+  { status, isCreatorDisabled, details, createdAt }: KnownApiToken,
   { models, nowMs }: ServiceDeps,
 ): TokenRow['state'] {
   if (status === 'revoked') return 'revoked';
-  if (nowMs() >= facts.until) return 'expired';
-  if (makerDisabled) return 'maker-disabled';
-  const operator = /^operator\/(.+)$/.exec(facts.maker)?.[1];
-  return operator && models.signIn.isTokenSuspended(operator, madeAt, nowMs()) ? 'suspended' : 'valid';
+  if (nowMs() >= details.until) return 'expired';
+  if (isCreatorDisabled) return 'maker-disabled';
+  const operator = /^operator\/(.+)$/.exec(details.maker)?.[1];
+  return operator && models.signIn.isTokenSuspended(operator, createdAt, nowMs()) ? 'suspended' : 'valid';
 }

@@ -62,15 +62,15 @@ export function writeCertificates(folder: string, certificates: DerByCertificate
   }
 }
 
-/** `alsoTrusted` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
+/** `extraCas` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
 export function writeAuthorities(
   folder: string,
   authorities: NodeCas,
-  alsoTrusted: PartialNodeCas = {},
+  extraCas: PartialNodeCas = {},
 ): boolean {
   let changed = false;
   for (const name of AUTHORITIES) {
-    const trusted = listTrustedCas(name, authorities, alsoTrusted);
+    const trusted = listTrustedCas(name, authorities, extraCas);
     const text = trusted.map(({ certificate }) => certificateToPem(fromBase64Url(certificate))).join('');
     const path = authorityFile(folder, name);
     if (readTextIfExists(path) === text) continue;

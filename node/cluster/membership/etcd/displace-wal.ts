@@ -26,12 +26,12 @@ export async function displaceWal(
   administration: Pick<EtcdAdministration, 'status'>,
   addresses: readonly string[],
   redaction: Position,
-): Promise<'pending' | 'finished' | 'finished-before'> {
+): Promise<'pending' | 'finished' | 'already-finished'> {
   const progress = await root.range({ key: PROGRESS_KEY }, CALL_OPTIONS);
   const progressText = Buffer.from(progress.values[0]?.value ?? []).toString();
   const [position, rounds] = progressText.split(' ');
   const firstRound = position === String(redaction) ? Number(rounds) : 0;
-  if (firstRound >= ROUNDS) return 'finished-before';
+  if (firstRound >= ROUNDS) return 'already-finished';
   const save = (roundsDone: number) =>
     root.txn(
       {

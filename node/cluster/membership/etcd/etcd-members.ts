@@ -47,7 +47,7 @@ export class EtcdMembers {
   }
 
   async reconcile(administration: EtcdAdministration, desired: DesiredMembers): Promise<void> {
-    await this.#admitAdministrators(administration, desired.members);
+    await this.#grantAdministratorAccess(administration, desired.members);
     const peers = new Set(desired.members.filter(isVoting).map(({ etcdPeer }) => etcdPeer));
     const members = await administration.members();
     const learner = members.find((member) => member.learner);
@@ -72,7 +72,7 @@ export class EtcdMembers {
   }
 
   /** A new voter cannot make itself an administrator. */
-  async #admitAdministrators(
+  async #grantAdministratorAccess(
     administration: EtcdAdministration,
     members: readonly ClusterMemberState[],
   ): Promise<void> {

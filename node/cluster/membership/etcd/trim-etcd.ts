@@ -33,7 +33,7 @@ export interface TrimPorts {
   /** Connects to etcd as its administrator, who alone may raise the floor. The caller closes the connection. */
   connectAsRoot(): KeyValueQuorum;
   /** Whether this gateway is the leader for the job. */
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
   lastRedaction(): Position;
 }
 
@@ -61,7 +61,7 @@ export async function trimEtcd(
   const addresses = voting.map(({ etcdClient }) => urlToEndpoint(etcdClient));
   const status = await administration.status(ownAddress);
   const isFull = (await administration.alarms()).some(({ kind }) => kind === 'no-space');
-  const isResponsible = isFull ? status.leader === status.memberId : await ports.leads(TRIM_JOB);
+  const isResponsible = isFull ? status.leader === status.memberId : await ports.isLeader(TRIM_JOB);
   if (!isResponsible) return;
   // Reclaim space first, so that the floor can be written again.
   if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'etcd was full');
@@ -79,8 +79,9 @@ export async function trimEtcd(
       log.info({ floor: String(report.floor), removed: report.removed }, 'etcd trimmed');
     }
     if (lastRedaction > 0n && report.floor >= lastRedaction) {
-      const members = await defragmentRedacted(root, administration, addresses, lastRedaction);
-      if (members.length > 0) log.info({ members }, 'erased data removed from the database of etcd');
+      const defragmented = await defragmentRedacted(root, administration, addresses, lastRedaction);
+      if (defragmented.length > 0)
+        log.info({ members: defragmented }, 'erased data removed from the database of etcd');
       if ((await displaceWal(root, administration, addresses, lastRedaction)) === 'finished')
         log.info('erased data displaced from the write-ahead log of etcd');
     }

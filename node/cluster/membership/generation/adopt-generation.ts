@@ -36,7 +36,7 @@ const TIMEOUT_MS = 60_000; // The peer signs certificates and waits for its quor
 const STOP_TIMEOUT_MS = 10_000;
 const REFUSED_STATUS = 401;
 
-/** `onChain`: this gateway's head is part of the new generation's log. */
+/** `answer` is the admission. `onChain` is true if this gateway's head is part of the new generation's log. */
 const responseSchema = z.strictObject({ answer: joinResponseSchema, onChain: z.boolean() });
 
 export type ReadmitResponse = z.infer<typeof responseSchema>;

@@ -269,7 +269,7 @@ async function fetchVerifiedHead({ client, ring }: GenerationPorts, head: Head, 
   let last: Head = head;
   for await (const record of fetchLogRecords(client, node, head.position + 1n)) {
     const event = decodeVerifiedEvent(record, last.position + 1n, last.hash);
-    if (!(await verifySignature(event, extendedRing.ring))) break;
+    if (!(await verifySignature(event, extendedRing.lookUpKey))) break;
     extendedRing.apply([event]);
     last = { position: event.position, hash: event.hash, generation: event.generation };
   }

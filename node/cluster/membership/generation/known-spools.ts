@@ -17,13 +17,16 @@ import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-const schema = z.record(z.string(), z.object({ epoch: z.number().int().positive(), owner: z.string() }));
+const claimsSchema = z.record(
+  z.string(),
+  z.object({ epoch: z.number().int().positive(), owner: z.string() }),
+);
 
 const claimsPath = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
 
 /** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
 function readSavedClaims(layout: Pick<Layout, 'cluster'>): Record<string, SpoolClaim> {
-  return readJsonFile(claimsPath(layout), schema) ?? {};
+  return readJsonFile(claimsPath(layout), claimsSchema) ?? {};
 }
 
 /** Saves the claims in a view that are newer than the known ones. */

@@ -41,7 +41,7 @@ export async function readmitMember(
   const { gateways, administration, keys } = ports;
   const { cluster } = gateways;
   const file = ports.file();
-  const member = gateways.member(node);
+  const member = gateways.findMember(node);
   if (cluster.status !== 'formed' || !member)
     return { kind: 'refused', refusal: 'removed-member', detail: '' };
   // The member list is valid for this generation only once its start event is recorded.

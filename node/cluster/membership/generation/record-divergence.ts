@@ -10,11 +10,11 @@ import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-type Reader = { read(from: Position, to?: Position): AsyncIterable<StoredEvent> };
+type LogReader = { read(from: Position, to?: Position): AsyncIterable<StoredEvent> };
 
 export interface DivergencePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly log: Reader;
+  readonly log: LogReader;
   openOld(folder: string): Promise<LevelEventLog>;
   readonly nowMs: () => number;
 }
@@ -43,7 +43,11 @@ export async function recordDivergence(
 }
 
 /** Binary search. Both logs are hash chains, so they agree up to some position and nowhere after it. */
-async function findLastCommonPosition(oldLog: Reader, current: Reader, last: Position): Promise<Position> {
+async function findLastCommonPosition(
+  oldLog: LogReader,
+  current: LogReader,
+  last: Position,
+): Promise<Position> {
   let lastEqual = 0n;
   let firstDifferent = last + 1n;
   while (firstDifferent - lastEqual > 1n) {
@@ -55,7 +59,7 @@ async function findLastCommonPosition(oldLog: Reader, current: Reader, last: Pos
   return lastEqual;
 }
 
-async function hashAt(log: Reader, position: Position): Promise<Uint8Array | null> {
+async function hashAt(log: LogReader, position: Position): Promise<Uint8Array | null> {
   for await (const event of log.read(position, position)) return event.hash;
   return null;
 }

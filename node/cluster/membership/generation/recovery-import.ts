@@ -75,7 +75,7 @@ function createImportPorts({ local, signer, ring, file }: RecoveryImportPorts): 
     clusterId,
     generation,
     signer,
-    keys: ring.ring,
+    keys: ring.lookUpKey,
     onStored: (events) => void ring.apply(events),
     changesKeys: ClusterKeyRing.changesKeys,
   };

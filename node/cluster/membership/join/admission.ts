@@ -51,7 +51,7 @@ import { claimToken } from './join-token.ts';
 export interface AdmissionPorts {
   readonly quorum: Pick<KeyValueQuorum, 'txn' | 'range'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'giveClusterKey'>;
+  readonly keys: AuthorityKeys & Pick<KeysPort, 'distributeClusterKey'>;
   /** Null on a non-voting gateway and with an external etcd. */
   readonly administration: EtcdAdministration | null;
   readonly gateways: GatewaysProjection;
@@ -103,7 +103,10 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), member.node);
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
       if (keyStore.home === 'software')
-        await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
+        await keys.distributeClusterKey({
+          node: member.node,
+          nodeKey: Buffer.from(member.nodeKey, 'base64url'),
+        });
       await recordVersion(quorum, request);
     }
     if (request.whenCutOff && !request.witness) await recordPartitionPolicy(ports, request.whenCutOff, meta);
@@ -144,14 +147,14 @@ async function recordPartitionPolicy(
   choice: CutOffChoice,
   meta: CommandMeta,
 ): Promise<void> {
-  const gateway = gateways.member(file.node)?.name ?? '';
+  const gateway = gateways.findMember(file.node)?.name ?? '';
   const change = { gateway, values: [cutOffSetting(choice)], makesDefault: false, at: meta.atMs };
   for (;;) {
     const { revision } = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
     const command = { type: 'ChangeSharedSettings', ...change, revision } as const;
     const step = metaForStep(meta, 'cut-off');
     const result = await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, step);
-    if (result.kind === 'done') return; // Otherwise another setting was changed in between.
+    if (result.kind === 'done') return; // Otherwise another setting was changed concurrently, so retry.
   }
 }
 

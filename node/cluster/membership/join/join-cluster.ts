@@ -56,7 +56,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
-import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type JoinToken, parseJoinToken } from './join-token.ts';
 import { joiningFolder, type PendingJoin, pendingJoinFile, readPendingJoin } from './pending-join.ts';
@@ -216,7 +216,7 @@ function buildJoinRequest(
     version: RELEASE,
     atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(pending.signingKey)).toString('base64url'),
-    nodeKey: rawPublicKey(nodeKey).toString('base64url'),
+    nodeKey: exportRawPublicKey(nodeKey).toString('base64url'),
     publicKeys: encodeCertificates(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
     ...ownAddresses(settings),
     engine: settings.cluster.external ? 'external' : 'own',

@@ -41,8 +41,8 @@ export async function requestJoin(
   const [host, port] = splitAddress(address);
   if (host === '' || !/^\d{1,5}$/.test(port))
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
-  const authority = await fetchPinnedCa(host, Number(port), token);
-  const send = (): Promise<AdmittedResponse> => sendOnce({ address, host, port, authority }, request);
+  const caPem = await fetchPinnedCa(host, Number(port), token);
+  const send = (): Promise<AdmittedResponse> => sendOnce({ address, host, port, caPem }, request);
   return retryFor(send, RETRY_WINDOW_MS, ({ code }) => TRANSIENT_CODES.has(code));
 }
 
@@ -51,15 +51,15 @@ interface JoinTarget {
   readonly host: string;
   readonly port: string;
   /** The CA that the token names, PEM. */
-  readonly authority: string;
+  readonly caPem: string;
 }
 
 async function sendOnce(
-  { address, host, port, authority }: JoinTarget,
+  { address, host, port, caPem }: JoinTarget,
   request: JoinRequest,
 ): Promise<AdmittedResponse> {
   const session = connectHttp2(`https://${host.includes(':') ? `[${host}]` : host}:${port}`, {
-    ca: authority,
+    ca: caPem,
     minVersion: 'TLSv1.3',
     checkServerIdentity: (_host, certificate) =>
       nodeIdFromCertificate(new X509Certificate(certificate.raw)) ? undefined : new Error('not a gateway'),

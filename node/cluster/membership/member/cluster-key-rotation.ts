@@ -16,7 +16,7 @@ export interface KeyRotationPorts {
   readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
   file(): ClusterFile;
   /** Whether this gateway is the leader for the job. */
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
 }
 
 export class ClusterKeyRotation {
@@ -40,7 +40,7 @@ export class ClusterKeyRotation {
     const file = this.#ports.file();
     const lastRemoved = removed.at(-1);
     const isNeeded = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
-    if (!isNeeded || lastRemoved === undefined || !(await this.#ports.leads('key-replacement'))) return;
+    if (!isNeeded || lastRemoved === undefined || !(await this.#ports.isLeader('key-replacement'))) return;
     const replacement = `after-${removed.length}`;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     const holders = listClusterKeyHolders(members, keyStore);

@@ -14,19 +14,19 @@ import {
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-export interface JobPorts extends Omit<TrimPorts, 'connectAsRoot'> {
+export interface ExternalEtcdJobPorts extends Omit<TrimPorts, 'connectAsRoot'> {
   readonly quorum: KeyValueQuorum;
   readonly gateways: GatewaysProjection;
   revokeLease(node: string): Promise<void>;
 }
 
 export class ExternalEtcdJobs {
-  readonly #ports: JobPorts;
+  readonly #ports: ExternalEtcdJobPorts;
   readonly #revokedNodes = new Set<string>();
   readonly #timer: NodeJS.Timeout;
   #running: Promise<void> | null = null;
 
-  constructor(ports: JobPorts) {
+  constructor(ports: ExternalEtcdJobPorts) {
     this.#ports = ports;
     this.#timer = setInterval(() => {
       this.#running ??= this.#run().finally(() => {
@@ -41,9 +41,9 @@ export class ExternalEtcdJobs {
   }
 
   async #run(): Promise<void> {
-    const { leads, log, quorum, gateways, lastRedaction } = this.#ports;
+    const { isLeader, log, quorum, gateways, lastRedaction } = this.#ports;
     try {
-      if (!(await leads(TRIM_JOB))) return;
+      if (!(await isLeader(TRIM_JOB))) return;
       await this.#revokeLeases();
       const rules = {
         ...createTrimRules(this.#ports, quorum, gateways.members),

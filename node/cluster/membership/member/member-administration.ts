@@ -23,7 +23,7 @@ import type { Reconciler } from './reconciler.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'giveClusterKey' | 'replacementProgress'>;
+  readonly keys: AuthorityKeys & Pick<KeysPort, 'distributeClusterKey' | 'replacementProgress'>;
   readonly reconciler: Reconciler;
   readonly cluster: ClusterPort;
   readonly log: LocalLog;
@@ -88,13 +88,15 @@ async function removeMember(
   if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
 }
 
+function describeDrainProgress(state: DrainState | null): string {
+  if (state === null) return 'does not report whether it has messages left';
+  if (!state.draining)
+    return `has not handed over its messages (${state.left} are left, and it accepts more)`;
+  return `has ${state.left} messages left`;
+}
+
 function notDrainedMessage(name: string, state: DrainState | null): string {
-  const progress =
-    state === null
-      ? 'does not report whether it has messages left'
-      : !state.draining
-        ? `has not handed over its messages (${state.left} are left, and it accepts more)`
-        : `has ${state.left} messages left`;
+  const progress = describeDrainProgress(state);
   const reason = state?.waitsFor ? `: ${state.waitsFor}` : '';
   return (
     `${name} is running and ${progress}${reason}. Both sealgate cluster remove and, on that machine, sealgate cluster leave drain it first; ` +

@@ -79,7 +79,7 @@ export class MemberCluster implements ClusterPort {
       quorum,
       node,
       ttlMs: leaseTtlMs,
-      isMember: (holder) => gateways.member(holder) !== null,
+      isMember: (holder) => gateways.findMember(holder) !== null,
       onChange: () => {
         this.notifyListeners();
         if (this.#lease.id !== this.#leaseAtLastPoll) void this.#poll();
@@ -161,7 +161,7 @@ export class MemberCluster implements ClusterPort {
       return withQuorumErrors(
         Promise.reject(new QuorumError('unavailable', 'this gateway has no lease now')),
       );
-    return withQuorumErrors(this.#lease.leads(job));
+    return withQuorumErrors(this.#lease.acquireJobLock(job));
   }
 
   /** Call when the membership or the log's status has changed. */
@@ -214,7 +214,7 @@ export class MemberCluster implements ClusterPort {
     const { quorum, node } = this.#options;
     while (this.#pollAgain && !this.#closed) {
       this.#pollAgain = false;
-      this.#followChanges();
+      this.#ensureWatches();
       const lease = this.#lease.id;
       try {
         const success = RANGES.map((key) => ({ type: 'range' as const, key, end: prefixEnd(key) }));
@@ -235,7 +235,7 @@ export class MemberCluster implements ClusterPort {
     }
   }
 
-  #followChanges(): void {
+  #ensureWatches(): void {
     for (const key of [ALIVE_PREFIX, SPOOL_PREFIX]) {
       if (this.#watches.has(key)) continue;
       const watch = this.#options.quorum.watch({ key, end: prefixEnd(key) }, () => void this.#poll());

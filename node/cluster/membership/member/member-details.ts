@@ -1,6 +1,6 @@
 /**
  * Cluster details for operators, in addition to the cluster view: etcd members, etcd storage, warnings and long-running
- * steps. In field names, `engine` means etcd.
+ * steps.
  */
 import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
@@ -34,7 +34,7 @@ export interface DetailsPorts {
   readonly keyRing: KeyRing;
   readonly keys: Pick<KeysPort, 'replacementProgress'>;
   readonly gateways: GatewaysProjection;
-  readonly reconciler: Pick<Reconciler, 'administration' | 'step' | 'settling' | 'engineFault'>;
+  readonly reconciler: Pick<Reconciler, 'administration' | 'step' | 'voterStep' | 'etcdFault'>;
   readonly cluster: Pick<ClusterPort, 'view'>;
   file(): ClusterFile;
 }
@@ -56,25 +56,25 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
     statuses && view.quorum
       ? await loadStorage(ports, Math.max(0, ...statuses.map(({ bytes }) => bytes)))
       : null;
-  if (storage?.isLarge) warnings.add(sizeWarning(storage));
+  if (storage?.isLarge) warnings.add(formatSizeWarning(storage));
   for (const warning of unreadDataWarnings(ports.file())) warnings.add(warning);
-  const { engineFault } = ports.reconciler;
-  if (engineFault !== '') warnings.add(`etcd does not stay up on this gateway: ${engineFault}`);
+  const { etcdFault } = ports.reconciler;
+  if (etcdFault !== '') warnings.add(`etcd does not stay up on this gateway: ${etcdFault}`);
   const { external: externalEtcd } = ports.settings.cluster;
   const external =
     externalEtcd && ports.file().engine === 'external' ? describeExternalEtcd(externalEtcd) : '';
-  const progress = [...(await describeProgress(ports)), ...pendingUpgrades(view)];
-  const { settling } = ports.reconciler;
+  const progress = [...(await describeProgress(ports)), ...describePendingUpgrades(view)];
+  const { voterStep } = ports.reconciler;
   return {
-    engine: etcdMembers,
+    etcdMembers,
     external,
-    room: storage,
+    storage,
     warnings: [...warnings],
     advice: [...advice],
-    engineFault,
+    etcdFault,
     progress,
-    settling,
-    mayCallOff: false,
+    settling: voterStep,
+    canCancelRecovery: false,
     hasFormerVoter: await hasFormerVoter(ports, administration),
   };
 }
@@ -85,7 +85,7 @@ async function hasFormerVoter(
   administration: EtcdAdministration | null,
 ): Promise<boolean> {
   const { node, generation } = file();
-  if (gateways.member(node)?.role !== 'voter') return etcdHasData(layout, generation);
+  if (gateways.findMember(node)?.role !== 'voter') return etcdHasData(layout, generation);
   if (gateways.members.length !== 2) return false;
   const listed = (await administration?.knownMembers().catch(() => [])) ?? [];
   return listed.length > gateways.members.filter(isVoting).length;
@@ -100,7 +100,8 @@ async function loadEtcdMembers(
     gateways.members.filter(isVoting).map(async ({ node, etcdClient, etcdPeer }) => {
       const status = await administration.status(urlToEndpoint(etcdClient)).catch(() => null);
       const listedMember = (await listed).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
-      const state = !listedMember ? 'starting' : listedMember.learner ? 'learner' : 'voter';
+      const listedState = listedMember?.learner ? 'learner' : 'voter';
+      const state = listedMember ? listedState : 'starting';
       const leader = status ? status.leader === status.memberId : false;
       const version = status?.version ?? '';
       const member: EtcdMember = { node, state, version, leader, answers: status !== null };
@@ -129,7 +130,7 @@ async function loadStorage(ports: DetailsPorts, bytes: number): Promise<EtcdStor
   };
 }
 
-function sizeWarning({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
+function formatSizeWarning({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
   const size = Math.round(bytes / MEGABYTE);
   const quota = Math.round(quotaBytes / MEGABYTE);
   const reason = heldBy === '' ? '' : `; trimming is held back by: ${heldBy}`;
@@ -146,7 +147,7 @@ function unreadDataWarnings({ unread }: ClusterFile): string[] {
 }
 
 /** Lists the gateways whose version keeps the others from writing the newest log format. An unknown version is not an old one. */
-function pendingUpgrades({ members }: Pick<ClusterView, 'members'>): string[] {
+function describePendingUpgrades({ members }: Pick<ClusterView, 'members'>): string[] {
   return members
     .filter(({ role, version, reads }) => role !== 'witness' && version !== '' && reads < LOG_FORMAT)
     .map(
@@ -162,15 +163,15 @@ async function describeProgress({ reconciler, gateways, keys, cluster }: Details
     const count = replacement ? ` (${replacement.done} of ${replacement.of} values)` : '';
     progress.push(`the cluster key that a removed gateway knows is being replaced${count}`);
   }
-  return [...progress, ...renewalProgress(gateways.cluster, await cluster.view())];
+  return [...progress, ...describeRenewalProgress(gateways.cluster, await cluster.view())];
 }
 
 /** Describes the progress of the CA renewal and the members it is waiting for. */
-function renewalProgress(cluster: Cluster, { members }: Pick<ClusterView, 'members'>): string[] {
+function describeRenewalProgress(cluster: Cluster, { members }: Pick<ClusterView, 'members'>): string[] {
   if (cluster.status !== 'formed') return [];
-  const { renewal, authoritiesAreKnown } = cluster;
+  const { renewal, areCaKeysExposed } = cluster;
   if (renewal === null)
-    return authoritiesAreKnown
+    return areCaKeysExposed
       ? ["the cluster's CAs are being renewed: a removed gateway knows their keys"]
       : [];
   const isUnresponsive = (node: string): boolean =>

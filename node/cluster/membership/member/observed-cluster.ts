@@ -34,10 +34,10 @@ export interface ObservedCluster {
 export function toObservedCluster(
   view: ClusterView,
   log: LogStatus,
-  { engine, settling }: Pick<ClusterDetails, 'engine' | 'settling'>,
+  { etcdMembers, settling }: Pick<ClusterDetails, 'etcdMembers' | 'settling'>,
 ): ObservedCluster {
   const { mode, quorum: writable, reason } = view;
-  return { mode, members: toObservedMembers({ view, log, engine }), writable, reason, settling };
+  return { mode, members: toObservedMembers({ view, log, engine: etcdMembers }), writable, reason, settling };
 }
 
 /** `position` is the last event that the member reports as stored. */

@@ -165,7 +165,10 @@ async function openRecovering(
     administration: {
       ...readOnly.administration,
       recover: cancelRecovery,
-      details: async () => ({ ...(await readOnly.administration.details()), mayCallOff: !isIrreversible }),
+      details: async () => ({
+        ...(await readOnly.administration.details()),
+        canCancelRecovery: !isIrreversible,
+      }),
     },
     async close() {
       stop.abort();

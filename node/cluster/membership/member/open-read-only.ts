@@ -25,7 +25,7 @@ export async function openReadOnly(
   [obstacle, initialReason]: readonly [WriteBlocker, string],
 ): Promise<ReadOnlyLedger> {
   const { clusterId, signer } = identity;
-  const local = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.ring });
+  const local = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.lookUpKey });
   const listeners = new Set<(view: ClusterView) => void>();
   let reason = initialReason;
   const view = (): ClusterView => ({
@@ -101,7 +101,7 @@ function createReadOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: (
   return {
     append: (): Promise<AppendResult> => Promise.reject(new LogError('no-quorum', reason())),
     read: (from, to) => log.read(from, to),
-    readPieces: (from, to) => log.readPieces(from, to),
+    readChunks: (from, to) => log.readChunks(from, to),
     readStream: (stream) => log.readStream(stream),
     subscribe: (from, listener) => log.subscribe(from, listener),
     head: () => log.head(),

@@ -54,7 +54,7 @@ export class OwnDeparture {
     }
     if (state.left !== this.#messagesLeft) this.#recordProgress(state.left);
     else if (this.#ports.nowMs() - this.#progressAtMs > STALL_TIMEOUT_MS)
-      await this.#abort(departure, stallReason(state));
+      await this.#abort(departure, describeStall(state));
   }
 
   #recordProgress(left: number): void {
@@ -63,7 +63,7 @@ export class OwnDeparture {
   }
 
   async #leave({ node, at: startedAt }: Departure): Promise<void> {
-    const result = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun: startedAt, at }));
+    const result = await this.#execute((at) => ({ type: 'CompleteDeparture', node, startedAt, at }));
     // Other members have left since the departure began.
     if (result.kind === 'refused')
       await this.#abort({ node, at: startedAt }, clusterRefusalError(result.refusal).message);
@@ -71,21 +71,27 @@ export class OwnDeparture {
   }
 
   async #abort({ node, at: startedAt }: Pick<Departure, 'node' | 'at'>, reason: string): Promise<void> {
-    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun: startedAt, why: reason, at }));
+    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, startedAt, why: reason, at }));
     this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 
-  async #execute(command: (at: number) => ClusterCommand): Promise<Execution<unknown, Cluster, string>> {
+  async #execute(buildCommand: (at: number) => ClusterCommand): Promise<Execution<unknown, Cluster, string>> {
     const { ledger, node } = this.#ports;
     const stored = await ledger.readStream(CLUSTER_STREAM);
     const reason = stored.findLast(({ kind }) => kind === 'DepartureBegun')?.reason ?? '';
     const atMs = Date.now();
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs };
-    return execute(ledger, clusterDecider, CLUSTER_STREAM, command(atMs), meta);
+    return execute(ledger, clusterDecider, CLUSTER_STREAM, buildCommand(atMs), meta);
   }
 }
 
-function stallReason({ left, inLine, queued, held, waitsFor }: DrainState): string {
+function describeStall({
+  left,
+  inLine: inPipeline,
+  queued,
+  held: quarantined,
+  waitsFor,
+}: DrainState): string {
   const reason = waitsFor === '' ? '' : `; ${waitsFor}`;
-  return `${left} messages are left (${inLine} being processed, ${queued} queued, ${held} quarantined)${reason}, and nothing has moved for a minute`;
+  return `${left} messages are left (${inPipeline} being processed, ${queued} queued, ${quarantined} quarantined)${reason}, and nothing has moved for a minute`;
 }

@@ -93,7 +93,7 @@ export class OwnLease {
   }
 
   /** Acquires or keeps a job's lock. Returns false if another gateway holds it. Rejects with QuorumError. */
-  async leads(job: string): Promise<boolean> {
+  async acquireJobLock(job: string): Promise<boolean> {
     const { quorum, node, isMember } = this.#options;
     if (this.#lease === null) await this.renew();
     const lease = this.#lease;

@@ -77,16 +77,16 @@ export class Reconciler {
 
   /** A sentence describing the step in progress here; empty if there is none. */
   get step(): string {
-    return this.settling || this.#caRenewal.step;
+    return this.voterStep || this.#caRenewal.step;
   }
 
   /** Like `step`, but only for steps that complete the set of voters. */
-  get settling(): string {
+  get voterStep(): string {
     return this.#ownStep || this.#members.step;
   }
 
   /** Why the local etcd keeps exiting; empty if it is stable or none runs here. */
-  get engineFault(): string {
+  get etcdFault(): string {
     return this.#health.fault;
   }
 
@@ -104,7 +104,7 @@ export class Reconciler {
   administration(): EtcdAdministration | null {
     const { layout, gateways } = this.#ports;
     const file = this.#ports.file();
-    if (this.#closed || gateways.member(file.node)?.role !== 'voter') return null;
+    if (this.#closed || gateways.findMember(file.node)?.role !== 'voter') return null;
     if (!existsSync(certificateFile(layout.cluster, 'etcd-root'))) return null; // It has only just become a voter.
     const endpoints = etcdEndpoints(file);
     const key = endpoints.join(' ');
@@ -201,7 +201,7 @@ export class Reconciler {
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
   async #abandonCorruptData({ generation, members }: FormedCluster): Promise<boolean> {
     if (!this.#health.isCorrupt || members.filter(isVoting).length < 3) return false;
-    await this.#ports.leads('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
+    await this.#ports.isLeader('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
     const aside = archiveEtcdData(this.#ports.layout, generation);
     this.#health.recordRebuild();
     this.#ports.log.warn({ aside }, 'etcd cannot use its data: it was moved aside and will be copied again');
@@ -260,24 +260,24 @@ export class Reconciler {
    * majority, deleting it loses nothing. Data of earlier generations may be unique, so it is left to the operator.
    */
   async #deleteRedactedArchives({ generation }: FormedCluster): Promise<void> {
-    const { layout, lastRedaction, leads, log } = this.#ports;
+    const { layout, lastRedaction, isLeader, log } = this.#ports;
     const folders = lastRedaction() > 0n ? listArchivedEtcdFolders(layout, generation) : [];
     if (folders.length === 0) return;
-    await leads('engine-repair'); // Rejects without a majority.
+    await isLeader('engine-repair'); // Rejects without a majority.
     for (const folder of folders) await rm(folder, { recursive: true, force: true });
     log.info({ folders }, 'old etcd data deleted because of an erasure');
   }
 
   async #trim({ members }: FormedCluster): Promise<void> {
     const administration = this.administration();
-    const { settings, layout, keyRing, log, leads, lastRedaction } = this.#ports;
+    const { settings, layout, keyRing, log, isLeader, lastRedaction } = this.#ports;
     const file = this.#ports.file();
     const self = members.find(({ node }) => node === file.node);
     if (!administration || !self || performance.now() < this.#trimAtMs) return;
     this.#trimAtMs = performance.now() + settings.cluster.log.trimEveryMs;
     const { clusterId } = file;
     const connectAsRoot = () => createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
-    const ports = { settings, clusterId, keys: keyRing, log, connectAsRoot, leads, lastRedaction };
+    const ports = { settings, clusterId, keys: keyRing, log, connectAsRoot, isLeader, lastRedaction };
     await trimEtcd(ports, administration, members, urlToEndpoint(self.etcdClient));
   }
 }

@@ -55,7 +55,7 @@ export interface RenewalPorts extends EtcdLocation {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
   /** Whether this gateway is the leader for the job. */
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
 }
 
 type RenewingCluster = FormedCluster & { readonly renewal: CaRenewal };
@@ -82,8 +82,8 @@ export class AuthorityRenewalJob {
     this.#step = '';
     const { renewal } = cluster;
     if (renewal === null) {
-      const isDue = cluster.authoritiesAreKnown && !this.#ports.gateways.removedKeyIsKnown;
-      if (isDue && (await this.#ports.leads(JOB))) await this.#announce(cluster, self);
+      const isDue = cluster.areCaKeysExposed && !this.#ports.gateways.removedKeyIsKnown;
+      if (isDue && (await this.#ports.isLeader(JOB))) await this.#announce(cluster, self);
       return;
     }
     const renewing = { ...cluster, renewal };
@@ -93,7 +93,7 @@ export class AuthorityRenewalJob {
       return;
     }
     const { gateways, witnesses } = pendingMembers(renewing);
-    if (gateways.length > 0 || !administration || !(await this.#ports.leads(JOB))) return;
+    if (gateways.length > 0 || !administration || !(await this.#ports.isLeader(JOB))) return;
     for (const witness of witnesses) {
       if (await this.#witnessCompletedStep(renewing, self, witness))
         await this.#record(renewal, witness.node, self.node);
@@ -164,16 +164,16 @@ export class AuthorityRenewalJob {
 
   /** Probes the witness's etcd: whether it trusts the new CA, presents a certificate from it, and finally rejects the old one. */
   async #witnessCompletedStep(
-    { renewal: { step, other }, authorities }: RenewingCluster,
+    { renewal: { step, otherCas }, authorities }: RenewingCluster,
     self: ClusterMemberState,
     witness: ClusterMemberState,
   ): Promise<boolean> {
     const { layout } = this.#ports;
-    if (!other.client) return true; // A new generation has started since, with its own etcd CAs.
+    if (!otherCas.client) return true; // A new generation has started since, with its own etcd CAs.
     const address = urlToEndpoint(witness.etcdClient);
     const credentials = loadEtcdCredentials(layout, 'etcd-root');
     const acceptsOtherCa = async (): Promise<boolean> =>
-      acceptsCredentials(address, await this.#issueAdminCredentials(self, { ...authorities, ...other }));
+      acceptsCredentials(address, await this.#issueAdminCredentials(self, { ...authorities, ...otherCas }));
     switch (step) {
       case 'trust':
         return acceptsOtherCa();

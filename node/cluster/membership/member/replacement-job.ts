@@ -29,7 +29,7 @@ export interface ReplacementPorts {
   readonly log: Log;
   observeCluster(): Promise<ObservedCluster>;
   /** Whether this gateway is the leader for the job. */
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
   nowMs(): number;
 }
 
@@ -44,11 +44,11 @@ export class ReplacementJob {
 
   /** Rejects with errors from the log or etcd. Unfinished work is retried at the next poll. */
   async poll(): Promise<void> {
-    const { node, ledger, leads, observeCluster } = this.#ports;
+    const { node, ledger, isLeader, observeCluster } = this.#ports;
     const request = (await this.#readReplacement()).replacement;
     const shouldRun = request !== null && request.withoutDrain !== null && request.node !== node;
     // One lock per member, because the holder of a lock may be the next to be replaced, and would then do nothing.
-    if (!shouldRun || !(await leads(`${JOB}/${request.node}`))) {
+    if (!shouldRun || !(await isLeader(`${JOB}/${request.node}`))) {
       this.#unresponsiveSinceMs = null;
       return;
     }

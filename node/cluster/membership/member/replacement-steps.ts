@@ -129,7 +129,8 @@ function progressAfterRemoval(
     return { steps: NEW_WITNESS_STEPS, spare: '', at: pendingStage ? 0 : 1, now };
   }
   const isNewWitness = isWitness(replacement) && hasWitness;
-  const steps = isNewWitness ? NEW_WITNESS_STEPS : hasJoined ? NEW_GATEWAY_STEPS : EXISTING_GATEWAY_STEPS;
+  const gatewaySteps = hasJoined ? NEW_GATEWAY_STEPS : EXISTING_GATEWAY_STEPS;
+  const steps = isNewWitness ? NEW_WITNESS_STEPS : gatewaySteps;
   const pendingStage = votingStage(cluster, replacement.voters);
   if (pendingStage) return { steps, spare: '', at: steps.length - 1, now: pendingStage };
   return { steps, spare: '', at: steps.length, now: { stage: 'done' } };

@@ -84,7 +84,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     folder: layout.ledger,
     clusterId: file.clusterId,
     signer: identity.signer,
-    keys: ring.ring,
+    keys: ring.lookUpKey,
     quorum,
     peers: createPeerLog(client, () => file),
     mode: params.mode,
@@ -97,7 +97,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     },
     changesKeys: ClusterKeyRing.changesKeys,
     timing: { checkpointEvents: settings.cluster.log.checkpointEvents },
-    ...(params.standby === null ? {} : { ackWait: { standby: params.standby } }),
+    ...(params.standby === null ? {} : { waitForStandby: { standby: params.standby } }),
     ackImmediately: params.ackImmediately,
   });
   onFormatChanged = () => void reopenIfNewer();
@@ -129,22 +129,22 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     ledger,
     quorum,
     gateways: ring.gateways,
-    keyRing: ring.ring,
+    keyRing: ring.lookUpKey,
     file: () => file,
-    leads: (job: string) => cluster.isLeader(job),
+    isLeader: (job: string) => cluster.isLeader(job),
     lastRedaction: () => log.lastRedaction(),
     revokeLease: (gateway: string) => cluster.revokeLease(gateway),
   };
   const reconciler = new Reconciler({
     ...ports,
     reloadCredentials() {
-      if (file.engine === 'own') quorum.renew(loadEtcdCredentials(layout, 'etcd-client'));
+      if (file.engine === 'own') quorum.updateCredentials(loadEtcdCredentials(layout, 'etcd-client'));
       client.reconnect();
     },
   });
   const jobs =
     file.engine === 'external'
-      ? new ExternalEtcdJobs({ ...ports, clusterId: file.clusterId, keys: ring.ring })
+      ? new ExternalEtcdJobs({ ...ports, clusterId: file.clusterId, keys: ring.lookUpKey })
       : null;
   const administration = createMemberAdministration({
     ...ports,
@@ -161,7 +161,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     administration: () => reconciler.administration(),
     etcdFault: () =>
       checkEtcdBinary(settings.cluster.etcd.binary).then(
-        () => reconciler.engineFault,
+        () => reconciler.etcdFault,
         (error: Error) => error.message,
       ),
     getDrainState: () => requestDrain(client, file.node),
@@ -260,9 +260,10 @@ function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const endpoints = etcdEndpoints({ node: file.node, members: members.map(toKnownMember) });
   // During a switchover, each waits for the other, since either may be the one that is left.
   const isSwitching = isSwitchingOver(members);
-  const standby =
-    members.find((member) => (isSwitching ? member.node !== file.node : member.role === 'standby'))?.node ??
-    null;
+  const standbyMember = isSwitching
+    ? members.find(({ node }) => node !== file.node)
+    : members.find((member) => member.role === 'standby');
+  const standby = standbyMember?.node ?? null;
   const awaitedStandby = mode === 'voter' ? standby : null;
   const key = [role, awaitedStandby, ...endpoints].join(' ');
   return { mode, endpoints, standby: awaitedStandby, ackImmediately: role === 'standby' || isSwitching, key };

@@ -30,7 +30,7 @@ export interface DeliveryFence {
 
 export interface DeliveryFencePorts {
   readonly path: string;
-  readonly progress: Pick<ProgressClient, 'verdicts' | 'extension'>;
+  readonly progress: Pick<ProgressClient, 'getVerdicts' | 'getExtension'>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
@@ -60,7 +60,7 @@ export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
 
   async function fetchExtension(): Promise<void> {
     isExtending = true;
-    extension = (await progress.extension()) ?? extension;
+    extension = (await progress.getExtension()) ?? extension;
     isExtending = false;
   }
 
@@ -92,7 +92,7 @@ export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     isQuerying = true;
     const ids = [...idsToQuery].slice(0, QUERY_IDS_MAX);
     for (const id of ids) idsToQuery.delete(id);
-    const verdicts = await progress.verdicts(ids);
+    const verdicts = await progress.getVerdicts(ids);
     const atMs = performance.now();
     for (const [i, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[i] ?? 'wait', atMs });
     isQuerying = false;

@@ -21,9 +21,9 @@ const PENDING_MAX = 50_000; // Queue limit while `peer` does not respond.
 export interface ProgressClient {
   notify(notification: ProgressNotification): void;
   /** Returns null without a response. */
-  verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
+  getVerdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
   /** Returns null without a response, or if there is no extension. */
-  extension(): Promise<FenceExtension | null>;
+  getExtension(): Promise<FenceExtension | null>;
   /** Sends the remaining notifications. */
   close(): Promise<void>;
 }
@@ -37,7 +37,7 @@ export function createProgressClient(layout: Layout, isInCluster: () => boolean)
     timer = null;
     const batch = pending.splice(0, NOTIFICATIONS_MAX);
     try {
-      if (batch.length > 0) await ipc.call('news', { news: batch });
+      if (batch.length > 0) await ipc.call('notify', { notifications: batch });
     } catch {
       pending = [];
     }
@@ -54,7 +54,7 @@ export function createProgressClient(layout: Layout, isInCluster: () => boolean)
       if (pending.length < PENDING_MAX) pending.push(notification);
       schedule(BATCH_DELAY_MS);
     },
-    async verdicts(ids) {
+    async getVerdicts(ids) {
       try {
         const { verdicts } = await ipc.call('verdicts', { ids });
         return verdicts;
@@ -62,7 +62,7 @@ export function createProgressClient(layout: Layout, isInCluster: () => boolean)
         return null;
       }
     },
-    extension: () => ipc.call('extension', null).catch(() => null),
+    getExtension: () => ipc.call('extension', null).catch(() => null),
     async close() {
       if (timer) clearTimeout(timer);
       await flush();

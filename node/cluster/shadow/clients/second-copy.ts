@@ -42,7 +42,7 @@ export function createSecondCopy(layout: Layout, node: string, log: Log): Second
   );
   const peer = createIpcClient<ShadowCalls>(layout.shadowSocket);
   const isCopyPossible = async (): Promise<boolean> =>
-    policy.current()?.shadow !== 'require' || (await peer.call('possible', null).catch(() => false));
+    policy.current()?.shadow !== 'require' || (await peer.call('canCopy', null).catch(() => false));
   return {
     idPrefix: () => policy.current() ?? { node, epoch: STANDALONE_EPOCH },
     accepting: () => policy.current()?.accepting ?? true,
@@ -55,10 +55,9 @@ export function createSecondCopy(layout: Layout, node: string, log: Log): Second
       if (policy.current() === null) return true;
       // Null while `peer` does not know the state of the cluster.
       const accepting = await peer.call('accepting', null).catch(() => null);
-      return (
-        accepting === policy.current()?.accepting &&
-        (!accepting || ((await isCopyPossible()) && !(await this.lacksHolder())))
-      );
+      if (accepting !== policy.current()?.accepting) return false;
+      if (!accepting) return true;
+      return (await isCopyPossible()) && !(await this.lacksHolder());
     },
     spoolingHook(spoolId) {
       const { shadow: mode = 'off', accepting = true } = policy.current() ?? {};

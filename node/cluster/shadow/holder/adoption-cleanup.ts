@@ -23,7 +23,7 @@ export interface Admission {
 
 export function createAdoptionCleanup(
   layout: Layout,
-  ownSpool: Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain' | 'reclaim'>,
+  ownSpool: Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'removeDroppedRemnants' | 'reclaim'>,
 ): (ids: readonly string[]) => Promise<Admission> {
   const lastCommandMs = new Map<string, number>();
 
@@ -36,7 +36,7 @@ export function createAdoptionCleanup(
   return async (ids) => {
     for (const [key, atMs] of lastCommandMs)
       if (performance.now() - atMs > COMMAND_RETRY_MS) lastCommandMs.delete(key);
-    await ownSpool.dropAgain(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
+    await ownSpool.removeDroppedRemnants(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
     const withOriginal = new Set(ids.filter((id) => findOriginalFile(layout, id) !== null));
     const queued = new Set(listFileNames(layout.queueReady).map(extractSpoolId));
     const cleared = new Set(ids.filter((id) => !withOriginal.has(id) && !queued.has(id)));

@@ -52,7 +52,7 @@ export interface AdoptionPorts {
   readonly admit: (ids: readonly string[]) => Promise<Admission>;
   readonly getOperatorActions: (id: string) => Promise<OperatorActions>;
   /**
-   * These messages now belong to this gateway and have no copy. Called before the pipeline sees them, since it may
+   * These messages now belong to this gateway, and have no copy yet. Called before the pipeline sees them, since it may
    * finish one quickly.
    */
   readonly onAdopting: (messages: readonly Progress[]) => void;
@@ -63,7 +63,7 @@ export interface Adoption {
   /** Adopts those copies from this epoch that this gateway is entitled to. */
   adopt(owner: string, epoch: number, state: SpoolState): Promise<void>;
   /** Adopts exactly these messages, from any epoch. Returns those that now belong to this gateway. */
-  take(owner: string, ids: readonly string[]): Promise<string[]>;
+  adoptByIds(owner: string, ids: readonly string[]): Promise<string[]>;
   close(): Promise<void>;
 }
 
@@ -149,7 +149,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
       if (adoptedCount > 0)
         log.warn({ owner, epoch, mails: adoptedCount }, 'messages of another gateway adopted');
     },
-    take: (owner, ids) =>
+    adoptByIds: (owner, ids) =>
       moveLock.run(async () => {
         for (const { epoch, ids: storedIds } of store.listEpochs(owner)) {
           for (let attempt = 0; attempt < ADMIT_ATTEMPTS && ids.some((id) => storedIds.has(id)); attempt++) {

@@ -46,7 +46,7 @@ export interface CopyRoutesPorts {
   readonly takeover: Takeover;
   readonly standby: Pick<StandbyTakeover, 'respond' | 'recordContact'>;
   readonly promises: TakeoverPromises;
-  readonly adoption: Pick<Adoption, 'take'>;
+  readonly adoption: Pick<Adoption, 'adoptByIds'>;
   /** The message is in the local spool, or may turn out to be. */
   readonly isInLocalSpool: (id: string) => boolean;
   /** This gateway owns the message and has not finished it. */
@@ -85,7 +85,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return state === null ? null : jsonReply(state, 409);
   }
 
-  async function put(request: PeerRequest): Promise<PeerReply> {
+  async function putCopy(request: PeerRequest): Promise<PeerReply> {
     const [id = ''] = request.path;
     const epoch = parseNumberHeader(request, EPOCH_HEADER);
     const sizeBytes = parseNumberHeader(request, SIZE_HEADER);
@@ -240,11 +240,11 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     adopted: (query, { from }) => handleAdoptedQuery(from, query),
     grant: (query, { from, path }) => handleGrant(from, query, Number(path[1]) || -1),
     'taken-over': handleTakenOverQuery,
-    take: async ({ ids }, { from }) => ({ taken: await adoption.take(from, ids) }),
+    take: async ({ ids }, { from }) => ({ taken: await adoption.adoptByIds(from, ids) }),
     unclaimed: (query, { from }) => ports.standby.respond(from, query),
   };
 
-  async function post(request: PeerRequest): Promise<PeerReply> {
+  async function dispatchCall(request: PeerRequest): Promise<PeerReply> {
     const [method = ''] = request.path;
     if (method === 'copies') return putBatch(request);
     const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
@@ -262,8 +262,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   }
 
   return [
-    { method: 'PUT', prefix: 'shadow', handle: put },
-    { method: 'POST', prefix: 'shadow', handle: post },
+    { method: 'PUT', prefix: 'shadow', handle: putCopy },
+    { method: 'POST', prefix: 'shadow', handle: dispatchCall },
   ];
 }
 

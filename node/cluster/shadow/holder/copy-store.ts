@@ -88,7 +88,7 @@ export class CopyStore {
     return [...this.#owners.keys()];
   }
 
-  /** Also those without copies. The directory contains this gateway's own state files too. */
+  /** Includes owners without copies. The directory contains this gateway's own state files too. */
   ownersOnDisk(): string[] {
     return readdirSync(this.#root, { withFileTypes: true })
       .filter((entry) => entry.isDirectory() && OWNER_PATTERN.test(entry.name))

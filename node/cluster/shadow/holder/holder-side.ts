@@ -91,13 +91,13 @@ export function createHolderSide(
     nowMs: Date.now,
     listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
     canClaim: promises.canClaim,
-    take: adoption.take,
+    take: adoption.adoptByIds,
     async returnToOwner(owner, ids) {
       await relinquish(ids);
       await store.discard(owner, ids);
     },
     isOutdated: (owner, epoch) => takeover.findNewerClaim(owner, epoch) !== null,
-    newRound: randomUUID,
+    newRoundId: randomUUID,
   });
   return {
     store,

@@ -43,8 +43,8 @@ export class OwnerNotes {
   readonly #adopted = new Map<string, AdoptionRecord>();
   readonly #previousClaimants = new Map<number, string>();
   readonly #unclaimed = new Set<string>();
-  #ownerChecks = false;
-  #lines = 0;
+  #ownerSupportsUnclaimed = false;
+  #lineCount = 0;
   #pendingWrite: Promise<void> = Promise.resolve();
   #compacting: Promise<void> = Promise.resolve();
   #isCompacting = false;
@@ -57,20 +57,20 @@ export class OwnerNotes {
     this.#adoptedFile = new SyncedLines(join(folder, 'adopted.jsonl'));
     for (const line of this.#progressFile.read()) {
       const progress = progressSchema.safeParse(line);
-      this.#lines += 1;
+      this.#lineCount += 1;
       if (progress.success) this.#progress.set(progress.data.spoolId, sanitiseProgress(progress.data));
     }
     for (const line of this.#adoptedFile.read()) {
       const record = adoptionSchema.safeParse(line);
       if (!record.success) continue;
       if ('claim' in record.data) this.#previousClaimants.set(record.data.claim, record.data.before);
-      else if ('checks' in record.data) this.#ownerChecks = true;
-      else if ('back' in record.data) this.#set(record.data.back, undefined);
-      else this.#set(record.data.id, record.data);
+      else if ('checks' in record.data) this.#ownerSupportsUnclaimed = true;
+      else if ('back' in record.data) this.#setAdoption(record.data.back, undefined);
+      else this.#setAdoption(record.data.id, record.data);
     }
   }
 
-  #set(id: string, record: AdoptionRecord | undefined): void {
+  #setAdoption(id: string, record: AdoptionRecord | undefined): void {
     if (record) this.#adopted.set(id, record);
     else this.#adopted.delete(id);
     if (record?.unclaimed) this.#unclaimed.add(id);
@@ -83,14 +83,14 @@ export class OwnerNotes {
   }
 
   /** Whether the owner asks for unclaimed adoptions, which earlier releases do not. */
-  get ownerChecks(): boolean {
-    return this.#ownerChecks;
+  get ownerSupportsUnclaimed(): boolean {
+    return this.#ownerSupportsUnclaimed;
   }
 
-  async recordOwnerChecks(): Promise<void> {
-    if (this.#ownerChecks) return;
+  async recordOwnerSupport(): Promise<void> {
+    if (this.#ownerSupportsUnclaimed) return;
     await this.#adoptedFile.append({ checks: true });
-    this.#ownerChecks = true;
+    this.#ownerSupportsUnclaimed = true;
   }
 
   /** Like `recordAdopted`. No epoch has begun for these adoptions, so a returning owner's query does not find them. */
@@ -104,7 +104,7 @@ export class OwnerNotes {
     if (ids.length === 0) return;
     const record = { epoch, to };
     await this.#adoptedFile.append(...ids.map((id) => ({ id, ...record })));
-    for (const id of ids) this.#set(id, record);
+    for (const id of ids) this.#setAdoption(id, record);
   }
 
   getProgress(spoolId: string): Progress | null {
@@ -119,14 +119,14 @@ export class OwnerNotes {
       .map((entry) => mergeProgress(this.#progress.get(entry.spoolId), sanitiseProgress(entry)));
     if (merged.length === 0) return;
     for (const entry of merged) this.#progress.set(entry.spoolId, entry);
-    this.#lines += merged.length;
+    this.#lineCount += merged.length;
     await this.#progressFile.append(...merged);
   }
 
   /** Drops the progress of finished or adopted messages, unless they are still unclaimed. */
   forgetProgress(ids: readonly string[]): void {
     for (const id of ids) if (!this.#unclaimed.has(id)) this.#progress.delete(id);
-    if (this.#lines - this.#progress.size > STALE_LINES_MAX) this.#compact();
+    if (this.#lineCount - this.#progress.size > STALE_LINES_MAX) this.#compact();
   }
 
   /**
@@ -137,17 +137,17 @@ export class OwnerNotes {
     const withoutCopy = new Set([...this.#progress.keys()].filter((id) => !hasCopy(id)));
     this.forgetProgress([...withoutCopy.intersection(this.#withoutCopy)]);
     this.#withoutCopy = withoutCopy;
-    if (this.#lines > this.#progress.size) this.#compact();
+    if (this.#lineCount > this.#progress.size) this.#compact();
   }
 
   #compact(): void {
     if (this.#isCompacting) return;
-    const stale = this.#lines - this.#progress.size;
+    const stale = this.#lineCount - this.#progress.size;
     this.#isCompacting = true;
-    this.#lines -= stale;
+    this.#lineCount -= stale;
     this.#compacting = this.#progressFile.rewrite([...this.#progress.values()]);
     void this.#compacting
-      .catch(() => (this.#lines += stale)) // The error surfaces in `addProgress`, until the next sweep succeeds.
+      .catch(() => (this.#lineCount += stale)) // The error surfaces in `addProgress`, until the next sweep succeeds.
       .finally(() => (this.#isCompacting = false));
   }
 
@@ -161,9 +161,9 @@ export class OwnerNotes {
   async recordReturned(id: string): Promise<void> {
     const record = this.#adopted.get(id);
     if (!record) return;
-    this.#set(id, undefined);
+    this.#setAdoption(id, undefined);
     await this.#adoptedFile.append({ back: id }).catch((error) => {
-      if (!this.#adopted.has(id)) this.#set(id, record);
+      if (!this.#adopted.has(id)) this.#setAdoption(id, record);
       throw error;
     });
   }
@@ -185,9 +185,9 @@ export class OwnerNotes {
 
   async #record(ids: readonly string[], record: AdoptionRecord): Promise<void> {
     if (ids.length > 0) {
-      for (const id of ids) this.#set(id, record);
+      for (const id of ids) this.#setAdoption(id, record);
       const write = this.#adoptedFile.append(...ids.map((id) => ({ id, ...record }))).catch((error) => {
-        for (const id of ids) this.#set(id, undefined);
+        for (const id of ids) this.#setAdoption(id, undefined);
         if (this.#pendingWrite === write) this.#pendingWrite = Promise.resolve();
         throw error;
       });
@@ -196,15 +196,17 @@ export class OwnerNotes {
     await this.#pendingWrite;
   }
 
-  async recordClaim(epoch: number, before: string): Promise<void> {
-    if (this.#previousClaimants.get(epoch) === before) return; // A retry.
-    await this.#adoptedFile.append({ claim: epoch, before });
-    this.#previousClaimants.set(epoch, before);
+  async recordClaim(epoch: number, previousClaimant: string): Promise<void> {
+    if (this.#previousClaimants.get(epoch) === previousClaimant) return; // A retry.
+    await this.#adoptedFile.append({ claim: epoch, before: previousClaimant });
+    this.#previousClaimants.set(epoch, previousClaimant);
   }
 
   /** The claimants that preceded our own claims, after epoch `since`. */
   claimantsSince(since: number): string[] {
-    return [...this.#previousClaimants].flatMap(([epoch, before]) => (epoch > since + 1 ? [before] : []));
+    return [...this.#previousClaimants].flatMap(([epoch, previousClaimant]) =>
+      epoch > since + 1 ? [previousClaimant] : [],
+    );
   }
 
   async close(): Promise<void> {

@@ -31,8 +31,8 @@ export type UnclaimedNotes = Pick<
   | 'recordUnclaimed'
   | 'recordKept'
   | 'recordReturned'
-  | 'ownerChecks'
-  | 'recordOwnerChecks'
+  | 'ownerSupportsUnclaimed'
+  | 'recordOwnerSupport'
   | 'getProgress'
   | 'forgetProgress'
 >;
@@ -57,7 +57,7 @@ export interface StandbyTakeoverPorts {
   readonly settledEpoch: () => number | null;
   /** True if the owner's spool has been claimed since this epoch. */
   readonly isOutdated: (owner: string, epoch: number) => boolean;
-  readonly newRound: () => string;
+  readonly newRoundId: () => string;
   readonly log: Log;
 }
 
@@ -88,7 +88,7 @@ export class StandbyTakeover {
     return this.#ports.view()?.self ?? '';
   }
 
-  #others(): string[] {
+  #otherGateways(): string[] {
     const { members = [], self } = this.#ports.view() ?? {};
     return members.flatMap(({ node, role }) => (node === self || role === 'witness' ? [] : [node]));
   }
@@ -99,17 +99,20 @@ export class StandbyTakeover {
     const voter = this.#voter();
     const limitMs = afterMs();
     if (voter === null || limitMs === 'never' || this.#silentMs < limitMs || view()?.quorum) return false;
-    return getOwnerNotes(voter).ownerChecks && canClaim(voter);
+    return getOwnerNotes(voter).ownerSupportsUnclaimed && canClaim(voter);
   }
 
-  /** A removed owner decides nothing. It asks when it rejoins (hand-back.ts). */
+  /** Ignores removed owners, which query their messages when they rejoin (hand-back.ts). */
   isUnclaimed(id: string): boolean {
-    return this.#others().some((owner) => this.#ports.getOwnerNotes(owner).unclaimed.has(id));
+    return this.#otherGateways().some((owner) => this.#ports.getOwnerNotes(owner).unclaimed.has(id));
   }
 
   status(): Pick<ShadowCounts, 'takeover' | 'takenOver'> {
     const { getOwnerNotes } = this.#ports;
-    const takenOver = this.#others().reduce((sum, owner) => sum + getOwnerNotes(owner).unclaimed.size, 0);
+    const takenOver = this.#otherGateways().reduce(
+      (sum, owner) => sum + getOwnerNotes(owner).unclaimed.size,
+      0,
+    );
     return { takeover: this.#takeoverStatus(), takenOver };
   }
 
@@ -120,7 +123,7 @@ export class StandbyTakeover {
     if (this.isAlone) return { node, outlook: 'done', atMs: null };
     if (this.#silentMs < SILENCE_THRESHOLD_MS) return null;
     if (afterMs() === 'never') return { node, outlook: 'never', atMs: null };
-    if (!getOwnerNotes(node).ownerChecks) return { node, outlook: 'older-release', atMs: null };
+    if (!getOwnerNotes(node).ownerSupportsUnclaimed) return { node, outlook: 'older-release', atMs: null };
     return { node, outlook: 'due', atMs: this.#dueAtMs };
   }
 
@@ -148,7 +151,7 @@ export class StandbyTakeover {
     const voter = this.#voter();
     const due = voter !== null && this.isAlone ? listCopyIds(voter) : [];
     if (voter !== null && due.length > 0) await getOwnerNotes(voter).recordUnclaimed(due, this.#self());
-    for (const owner of this.#others()) {
+    for (const owner of this.#otherGateways()) {
       const { unclaimed } = getOwnerNotes(owner);
       const ids = unclaimed.size === 0 ? [] : listCopyIds(owner).filter((id) => unclaimed.has(id));
       if (ids.length === 0) continue;
@@ -163,12 +166,12 @@ export class StandbyTakeover {
 
   /** Applies the owner's decision, and lists the messages that still need one. */
   respond(owner: string, { epoch, yourEpoch, decision }: UnclaimedRequest): Promise<UnclaimedResponse> {
-    const { getOwnerNotes, getMessageStates, returnToOwner, settledEpoch, isOutdated, newRound, afterMs } =
+    const { getOwnerNotes, getMessageStates, returnToOwner, settledEpoch, isOutdated, newRoundId, afterMs } =
       this.#ports;
     this.recordContact(owner);
     return this.#lock.run(async () => {
       const notes = getOwnerNotes(owner);
-      await notes.recordOwnerChecks();
+      await notes.recordOwnerSupport();
       if (decision && decision.round === this.#rounds.get(owner) && !isOutdated(owner, epoch)) {
         const isUndecided = (id: string): boolean => notes.unclaimed.has(id);
         const returned = decision.mine.filter(isUndecided);
@@ -179,7 +182,7 @@ export class StandbyTakeover {
         notes.forgetProgress([...kept, ...returned]);
         if (returned.length > 0) await returnToOwner(owner, returned);
       }
-      const round = newRound();
+      const round = newRoundId();
       this.#rounds.set(owner, round);
       const ids = [...notes.unclaimed].slice(0, UNCLAIMED_MAX);
       const waiting = new Set(ids.length === 0 ? [] : this.#ports.listCopyIds(owner));

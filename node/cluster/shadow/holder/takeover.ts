@@ -46,7 +46,7 @@ export class Takeover {
 
   /** The newest known state of a gateway's spool; null if unknown. */
   getSpoolState(owner: string): SpoolState | null {
-    const member = this.#gateway(owner);
+    const member = this.#findGateway(owner);
     const published = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
     const claimed = this.#claimed.get(owner) ?? null;
     if (published === null || claimed === null) return published ?? claimed;
@@ -121,13 +121,13 @@ export class Takeover {
   }
 
   /** Includes removed gateways, whose accepted messages must still be delivered. */
-  #gateway(node: string): ClusterView['former'][number] | undefined {
+  #findGateway(node: string): ClusterView['former'][number] | undefined {
     const { members = [], former = [] } = this.#view ?? {};
     return [...members, ...former].find((member) => member.node === node);
   }
 
   #isGone(node: string): boolean {
-    const member = this.#gateway(node);
+    const member = this.#findGateway(node);
     return this.#view?.quorum === true && member !== undefined && !member.alive;
   }
 

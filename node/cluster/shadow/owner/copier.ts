@@ -103,7 +103,7 @@ export function createCopier(ports: CopierPorts): Copier {
     return rankHolders(view, isBackingOff).filter((node) => ports.canHold(node) && shouldTry(node, purpose));
   }
 
-  async function put(
+  async function tryCopy(
     copy: Omit<CopyRequest, 'epoch' | 'body'>,
     body: () => Uint8Array | Readable,
   ): Promise<'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'silent' | 'unsent' | 'deposed'> {
@@ -153,7 +153,7 @@ export function createCopier(ports: CopierPorts): Copier {
         const startedNs = nowNs();
         const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, remainingMs());
         const isOwned = purpose === 'repair';
-        const outcome = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
+        const outcome = await tryCopy({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
         if (outcome === 'copied' && ports.canHold(node)) {
           for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
           postponed.delete(`${node} ${spoolId}`);

@@ -140,6 +140,7 @@ export class Drain {
     if (this.#draining && unsettledMs > 0) await sleep(unsettledMs);
     const locations = await listMessageLocations(this.#ports.layout);
     const { inPipeline, queued, quarantined } = locations;
+    const isStalledByRunLevel = inPipeline.size + queued.size > 0 && this.#runLevel() === 'stopped';
     // A holder that has not been notified that a message is done would deliver it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
@@ -149,9 +150,7 @@ export class Drain {
       queued: queued.size,
       held: quarantined.size,
       handedOver: this.#handedOver,
-      waitsFor:
-        this.#blockedReason ||
-        (inPipeline.size + queued.size > 0 && this.#runLevel() === 'stopped' ? RUN_LEVEL_STOPPED_REASON : ''),
+      waitsFor: this.#blockedReason || (isStalledByRunLevel ? RUN_LEVEL_STOPPED_REASON : ''),
     };
   }
 
@@ -184,15 +183,15 @@ export class Drain {
     return !this.#ports.registry.get(id)?.holder && this.#ports.lacksOriginal(id);
   }
 
-  #describeBlocker(uncopied: number, { queued, quarantined }: MessageLocations): string {
+  #describeBlocker(uncopiedCount: number, { queued, quarantined }: MessageLocations): string {
     const stuck = [...queued.union(quarantined)].filter((id) => this.#cannotMove(id)).length;
     if (stuck > 0 && !this.#ports.isCopyingDisabled()) return describeUncopyable(stuck);
-    if (uncopied === 0) return '';
+    if (uncopiedCount === 0) return '';
     if (this.#ports.isCopyingDisabled())
-      return `${uncopied} messages have no copy because spool.shadow is off: this gateway has to deliver them`;
+      return `${uncopiedCount} messages have no copy because spool.shadow is off: this gateway has to deliver them`;
     return this.#ports.canCopy()
-      ? `${uncopied} messages have to be copied to another gateway first`
-      : `no other gateway can accept ${uncopied} messages`;
+      ? `${uncopiedCount} messages have to be copied to another gateway first`
+      : `no other gateway can accept ${uncopiedCount} messages`;
   }
 
   /** Deferred entries are put on hold immediately, since their retry may be hours away. New ones get time for a first attempt. */

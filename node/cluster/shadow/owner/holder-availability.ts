@@ -66,7 +66,7 @@ export function createHolderReachability(ports: {
 /** Reports, once each, a gateway that has had no lease for HOLDER_LOST_MS or has been removed, and a gateway that comes up. */
 export function createLostHolderDetector(
   nowNs: () => bigint,
-  notify: (node: string) => void,
+  onHolderLost: (node: string) => void,
   onNodeUp: () => void,
 ): (view: ClusterView | null) => void {
   const goneSince = new Map<string, bigint>();
@@ -78,7 +78,7 @@ export function createLostHolderDetector(
     if (isMember && nowNs() - since < BigInt(HOLDER_LOST_MS) * 1_000_000n) return;
     known.delete(node);
     goneSince.delete(node);
-    notify(node);
+    onHolderLost(node);
   }
 
   return (view) => {

@@ -44,7 +44,7 @@ export async function listLocalMessages(layout: Layout): Promise<LocalMessages> 
     layout.spoolReady,
   ];
   for (const folder of folders) for (const id of await listSpoolIds(folder)) accepted.add(id);
-  const retained = new Set(await listSpoolIds(layout.spoolKept));
+  const retained = new Set(await listSpoolIds(layout.spoolRetained));
   return { live: accepted.union(incoming), arriving: incoming.difference(accepted), retained };
 }
 
@@ -96,6 +96,8 @@ export function listFileNames(folder: string): string[] {
  */
 export function findOriginalFile(layout: Layout, spoolId: string): string | null {
   const name = `${spoolId}${SPOOL_FILE_SUFFIX}`;
-  const paths = [layout.spoolKept, layout.spoolReady, layout.spoolKept].map((folder) => join(folder, name));
+  const paths = [layout.spoolRetained, layout.spoolReady, layout.spoolRetained].map((folder) =>
+    join(folder, name),
+  );
   return paths.find((path) => existsSync(path)) ?? null;
 }

@@ -34,13 +34,13 @@ export interface MessageEntry {
   recipients: readonly DecidedRecipient[] | null;
   readonly queued: Set<string>;
   /** The entries of `queued` that `send` added: reports and follow-ups to a delivery. */
-  readonly reported: Set<string>;
+  readonly reportQueueIds: Set<string>;
   /** The entries of `queued` that have left the queue. */
   readonly left: Set<string>;
   /** `<queueId> <address>` */
   readonly delivered: Set<string>;
   /** Part of it was quarantined, so only the disk can show when it is done. */
-  held: boolean;
+  hasQuarantinedPart: boolean;
   /** Progress known from previous owners and from the disk. */
   priorProgress: Progress | null;
   /** The number of progress items sent to the holder. A count suffices because progress only grows. */
@@ -97,10 +97,10 @@ export class MessageRegistry {
       sinceNs: this.#nowNs(),
       recipients: null,
       queued: new Set(),
-      reported: new Set(),
+      reportQueueIds: new Set(),
       left: new Set(),
       delivered: new Set(),
-      held: false,
+      hasQuarantinedPart: false,
       priorProgress: null,
       sentCount: 0,
       savedCount: 0,
@@ -117,7 +117,7 @@ export class MessageRegistry {
   registerFromDisk(id: string): void {
     if (this.#messages.has(id)) return;
     this.register(id, null);
-    this.#messages.get(id)!.held = true;
+    this.#messages.get(id)!.hasQuarantinedPart = true;
   }
 
   /** Adds progress that does not come from this gateway's notifications. */
@@ -163,13 +163,13 @@ export class MessageRegistry {
         // A second decision concerns a released part. The first still applies to the other recipients.
         message.recipients = mergeRecipients(message.recipients, notification.recipients);
         for (const queueId of notification.queued) message.queued.add(queueId);
-        message.held ||= notification.held;
+        message.hasQuarantinedPart ||= notification.hasQuarantinedPart;
         if (notification.markers?.length)
           this.addProgress({ spoolId, recipients: [], left: [...notification.markers] });
         break;
       case 'reported':
         message.queued.add(notification.queueId);
-        message.reported.add(notification.queueId);
+        message.reportQueueIds.add(notification.queueId);
         if (!notification.bounced) return 'nothing';
         this.addProgress({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
         break;
@@ -192,7 +192,7 @@ export class MessageRegistry {
   currentProgress(id: string): Progress | null {
     const message = this.#messages.get(id);
     if (!message) return null;
-    const pending = [...message.reported.difference(message.left)];
+    const pending = [...message.reportQueueIds.difference(message.left)];
     const recipients = (message.recipients ?? [])
       .filter((recipient) => isRecipientDone(message, recipient, pending.length === 0))
       .map(({ recipient }) => recipient);
@@ -238,8 +238,8 @@ function mergeRecipients(
   return [...merged.values()];
 }
 
-function isDone({ recipients, held, queued, left }: MessageEntry): boolean {
-  if (recipients === null || held) return false;
+function isDone({ recipients, hasQuarantinedPart, queued, left }: MessageEntry): boolean {
+  if (recipients === null || hasQuarantinedPart) return false;
   for (const queueId of queued) if (!left.has(queueId)) return false;
   return true;
 }
@@ -250,10 +250,10 @@ function isDone({ recipients, held, queued, left }: MessageEntry): boolean {
  */
 function isRecipientDone(
   message: MessageEntry,
-  { copies, open }: DecidedRecipient,
+  { copies, isIncomplete }: DecidedRecipient,
   isReported: boolean,
 ): boolean {
   const isFinished = ({ queueId, deliverTo }: DecidedRecipient['copies'][number]): boolean =>
     message.delivered.has(`${queueId} ${deliverTo}`) || (isReported && message.left.has(queueId));
-  return !open && copies.every(isFinished);
+  return !isIncomplete && copies.every(isFinished);
 }

@@ -34,7 +34,7 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly cluster: Pick<ClusterPort, 'renewSpool'>;
   readonly registry: MessageRegistry;
   /** True once the registry has been compared with all other gateways since startup and since the last return. */
-  readonly registryComplete: () => boolean;
+  readonly isRegistryComplete: () => boolean;
   /** An unreachable gateway may have a copy although none is registered. */
   readonly mayHaveUnknownCopy: (id: string) => boolean;
   readonly standbyCheck: Pick<StandbyCheck, 'openUntilNs' | 'blocks' | 'isSettled'>;
@@ -62,7 +62,7 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
     ids: readonly string[],
   ) => Promise<readonly string[] | null>;
   /** All messages with any file on this gateway. */
-  readonly messagesOnDisk: () => Promise<string[]>;
+  readonly listMessagesOnDisk: () => Promise<string[]>;
   /** Removes the local files of messages that other gateways now own. */
   readonly dropMessages: (ids: readonly string[]) => Promise<void>;
   /** Returns true once that gateway's spool is claimed by another (possibly this one), so that it can deliver nothing more. */
@@ -111,10 +111,12 @@ export class OwnSpool {
     return this.#state?.epoch ?? 0;
   }
 
+  /** True from when this gateway learns of a takeover until the ownership of all its messages is settled. */
   get isReturning(): boolean {
     return this.#state?.returning != null;
   }
 
+  /** True while messages from before this gateway's removal wait for the other gateways' reports. */
   get isHandingBack(): boolean {
     return this.#idsBeforeRemoval.size > 0;
   }
@@ -216,9 +218,11 @@ export class OwnSpool {
   #ownedUntilNs(): bigint {
     if (this.#ports.isCopyingDisabled()) return FOREVER_NS;
     const leaseNs = this.#leaseUntilNs - BigInt(this.#ports.marginMs) * NS_PER_MS;
-    return [leaseNs, this.#promises.untilNs, 0n].reduce((a, b) => (a > b ? a : b));
+    const deadlines = [leaseNs, this.#promises.untilNs, 0n];
+    return deadlines.reduce((latest, deadline) => (latest > deadline ? latest : deadline));
   }
 
+  /** The id prefix of the messages that need no verdict; empty if none needs one. */
   #exemptPrefix(): string {
     if (this.#state === null) return '';
     const { returning, epoch } = this.#state;
@@ -243,7 +247,7 @@ export class OwnSpool {
   /** Closes the fence, because claims made after this process stops would go unnoticed. */
   close(): void {
     this.#leaseUntilNs = 0n;
-    this.#promises.drop();
+    this.#promises.clear();
     this.publish();
   }
 
@@ -259,11 +263,11 @@ export class OwnSpool {
   }
 
   #mayHaveCopy(id: string): boolean {
-    const { registryComplete, registry, mayHaveUnknownCopy } = this.#ports;
+    const { isRegistryComplete, registry, mayHaveUnknownCopy } = this.#ports;
     const message = registry.get(id);
     if (message?.neverCopied) return false;
     // Until all gateways have reported what they hold, a message without a known holder may still have one.
-    return !registryComplete() || message?.holder !== null || mayHaveUnknownCopy(id);
+    return !isRegistryComplete() || message?.holder !== null || mayHaveUnknownCopy(id);
   }
 
   /** Call after a delivery. Counts the message once if a gateway that claimed the spool meanwhile can have it too. */
@@ -280,11 +284,11 @@ export class OwnSpool {
 
   /** Requests promises only if the lease was not renewed in time, because a promise also keeps the holders from taking over. */
   async #requestPromises(): Promise<void> {
-    const { registryComplete, nowNs, leaseTtlMs } = this.#ports;
+    const { isRegistryComplete, nowNs, leaseTtlMs } = this.#ports;
     const epoch = this.epoch();
     const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * NS_PER_MS) / 2n;
-    if (!isLeaseAtRisk) this.#promises.drop(); // The lease is healthy, so promises are no longer needed.
-    if (epoch === null || this.isReturning || !isLeaseAtRisk || !registryComplete()) return;
+    if (!isLeaseAtRisk) this.#promises.clear(); // The lease is healthy, so promises are no longer needed.
+    if (epoch === null || this.isReturning || !isLeaseAtRisk || !isRegistryComplete()) return;
     await this.#promises.renew(epoch);
   }
 
@@ -300,7 +304,7 @@ export class OwnSpool {
       const adopted = await this.#fetchAdoptedIds();
       if (adopted === null) return;
       await this.relinquish([...adopted]);
-      const messages = await this.#ports.messagesOnDisk();
+      const messages = await this.#ports.listMessagesOnDisk();
       if (!this.#state?.returning?.renewed) return; // Taken over again meanwhile.
       for (const id of messages) if (!this.#dropped.has(id)) this.#ports.registry.registerFromDisk(id);
       this.#ports.onReturned();
@@ -327,7 +331,7 @@ export class OwnSpool {
   }
 
   /** Removes remnants of dropped messages, left if the pipeline was working on them or after a crash. */
-  async dropAgain(ids: readonly string[]): Promise<void> {
+  async removeDroppedRemnants(ids: readonly string[]): Promise<void> {
     const dropped = ids.filter((id) => this.#dropped.has(id));
     if (dropped.length > 0) await this.#ports.dropMessages(dropped);
   }
@@ -375,7 +379,7 @@ export class OwnSpool {
   async #fetchAdoptedIds(): Promise<Set<string> | null> {
     const { epoch, returning } = this.#state ?? {};
     if (epoch === undefined || !returning) return null;
-    const oldIds = (await this.#ports.messagesOnDisk()).filter(
+    const oldIds = (await this.#ports.listMessagesOnDisk()).filter(
       (id) => !id.startsWith(this.#prefix(epoch)) && !this.#ports.isUnclaimed(id),
     );
     const adopted = new Set<string>();

@@ -39,8 +39,8 @@ export interface OwnerSide {
   readonly registry: MessageRegistry;
   readonly notifier: HolderNotifier;
   readonly originals: RetainedOriginals;
-  readonly copies: Copier;
-  readonly reconcile: CopyReconciler;
+  readonly copier: Copier;
+  readonly reconciler: CopyReconciler;
   readonly ownSpool: OwnSpool;
   readonly standbyCheck: StandbyCheck;
   readonly getMessageStates: (ids: readonly string[]) => Promise<MessageState[]>;
@@ -75,7 +75,7 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
   const canHold = (node: string): boolean => ownSpool.canHold(node) && restored.isSettled(node);
   const isMember = (node: string): boolean => view()?.members.some((member) => member.node === node) ?? true;
   const prefersSpeed = (): boolean => settings.cluster.takeoverAfterMs !== 'never';
-  const copies = createCopier({ ...notifier, client, view, epoch, nowNs, canHold, onDeposed, prefersSpeed });
+  const copier = createCopier({ ...notifier, client, view, epoch, nowNs, canHold, onDeposed, prefersSpeed });
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
   const listRemoteCopies = async (node: string): Promise<string[] | null> => {
     const currentEpoch = epoch();
@@ -89,10 +89,10 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     return epoch() === currentEpoch ? (response?.ids ?? null) : null;
   };
   const originals = createRetainedOriginals(layout, log);
-  const reconcile: CopyReconciler = new CopyReconciler({
+  const reconciler: CopyReconciler = new CopyReconciler({
     layout,
     registry,
-    copies,
+    copier,
     notifier,
     originals,
     view,
@@ -143,15 +143,15 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     },
     relinquish: (ids) => ownSpool.relinquish(ids),
     onPossibleDuplicates: holderCallbacks.onPossibleDuplicates,
-    onSettled: () => reconcile.scheduleReconcile(),
+    onSettled: () => reconciler.scheduleReconcile(),
   });
   const ownSpool: OwnSpool = new OwnSpool({
     ...holderCallbacks,
     standbyCheck,
     cluster,
     registry,
-    registryComplete: () => reconcile.complete,
-    mayHaveUnknownCopy: (id) => reconcile.mayHaveUnknownCopy(id),
+    isRegistryComplete: () => reconciler.isComplete,
+    mayHaveUnknownCopy: (id) => reconciler.mayHaveUnknownCopy(id),
     pendingHolders: () => notifier.pendingHolders().filter(isMember), // A removed gateway cannot claim anything.
     nowNs,
     nowMs: Date.now,
@@ -170,12 +170,12 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
       return response;
     },
     queryTakenOver: (formerNode, since, ids) => queryTakenOver(ports, formerNode, since, ids),
-    messagesOnDisk: async () => {
+    listMessagesOnDisk: async () => {
       const { live, retained } = await listLocalMessages(layout);
       return [...new Set([...live, ...retained])];
     },
     dropMessages: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
-    onReturned: () => reconcile.reset(),
+    onReturned: () => reconciler.reset(),
     isCopyingDisabled: () => mode() === 'off',
     onEpochChanged: publishPolicy,
     log,
@@ -186,14 +186,14 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     notifier,
     requestTake,
     querySuccessors: (holder, ids) => queryTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
-    scheduleReconcile: () => reconcile.scheduleReconcile(),
+    scheduleReconcile: () => reconciler.scheduleReconcile(),
     async relinquish(ids) {
       await ownSpool.relinquish(ids);
-      reconcile.onHandedOver(ids);
+      reconciler.onHandedOver(ids);
     },
     onPossibleDuplicates: holderCallbacks.onPossibleDuplicates,
-    lacksOriginal: (id) => reconcile.lacksOriginal(id),
-    canCopy: () => copies.canCopy(),
+    lacksOriginal: (id) => reconciler.lacksOriginal(id),
+    canCopy: () => copier.canCopy(),
     isCopyingDisabled: () => mode() === 'off',
     isMember,
     getNodeName: (node) => view()?.members.find((member) => member.node === node)?.name ?? node,
@@ -211,14 +211,14 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
       return (await callGateway(client, node, 'held', { epoch: currentEpoch }, options))?.ids ?? null;
     },
     requestTake: (node, ids) => callInBatches(ids, (chunk) => requestTake(node, chunk)),
-    onSettled: () => reconcile.scheduleReconcile(),
+    onSettled: () => reconciler.scheduleReconcile(),
   });
   return {
     registry,
     notifier,
     originals,
-    copies,
-    reconcile,
+    copier,
+    reconciler,
     ownSpool,
     standbyCheck,
     getMessageStates,
@@ -291,7 +291,7 @@ async function queryAdopted(
  * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
 function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
-  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolQuarantine, layout.spoolDone]) {
+  for (const folder of [layout.spoolReady, layout.spoolRetained, layout.spoolQuarantine, layout.spoolDone]) {
     for (const name of listFileNames(folder)) {
       if (ids.has(extractSpoolId(name) ?? '')) rmSync(join(folder, name), { force: true });
     }

@@ -20,7 +20,7 @@ import type { OwnerSide } from './owner-side.ts';
 const READ_BUFFER_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
 export interface ProgressServerPorts
-  extends Pick<OwnerSide, 'registry' | 'copies' | 'ownSpool' | 'fence' | 'reconcile' | 'drain'> {
+  extends Pick<OwnerSide, 'registry' | 'copier' | 'ownSpool' | 'fence' | 'reconciler' | 'drain'> {
   readonly layout: Layout;
   /** Whether the 250 reply waits for a copy. */
   readonly isRequired: () => boolean;
@@ -33,22 +33,22 @@ export interface ProgressServerPorts
 }
 
 export async function serveProgress(ports: ProgressServerPorts): Promise<RunningProcess> {
-  const { layout, registry, copies, ownSpool, reconcile, log } = ports;
+  const { layout, registry, copier, ownSpool, reconciler, log } = ports;
   const changed = new Set<string>();
   let decided: string[] = [];
   let outcomeTimer: NodeJS.Timeout | undefined;
 
   function isOnlyQueued(spoolId: string): boolean {
-    const { held: wasQuarantined, delivered, left } = registry.get(spoolId)!;
+    const { hasQuarantinedPart: wasQuarantined, delivered, left } = registry.get(spoolId)!;
     return !wasQuarantined && delivered.size + left.size === 0;
   }
 
-  /** Most messages are delivered before then, and their holder never needs the outcome. */
+  /** Delays sending the outcome, because most messages are delivered before their holder needs it. */
   function scheduleOutcome(spoolId: string): void {
     decided.push(spoolId);
     if (decided.length > 1) return;
     outcomeTimer = setTimeout(() => {
-      for (const id of decided) reconcile.sendProgress(id);
+      for (const id of decided) reconciler.sendProgress(id);
       decided = [];
     }, OUTCOME_DELAY_MS);
   }
@@ -58,7 +58,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     const body = (): Uint8Array | ReadStream =>
       bytes ?? createReadStream(incomingPath(layout, spoolId), { highWaterMark: READ_BUFFER_BYTES });
     const isRequired = ports.isRequired();
-    const result = await copies
+    const result = await copier
       .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
       .catch((error: Error) => {
         log.warn({ spoolId, error: error.message }, 'message could not be copied');
@@ -77,7 +77,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       const result = registry.apply(notification);
       if (result === 'done') {
         changed.delete(notification.spoolId);
-        reconcile.done(notification.spoolId);
+        reconciler.onMessageDone(notification.spoolId);
       } else if (
         result === 'progress' &&
         notification.type === 'decided' &&
@@ -85,11 +85,11 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       )
         scheduleOutcome(notification.spoolId);
       else if (result === 'progress') changed.add(notification.spoolId);
-      if (notification.type === 'gone' && registry.get(notification.spoolId)?.held)
-        reconcile.scheduleReconcile();
+      if (notification.type === 'gone' && registry.get(notification.spoolId)?.hasQuarantinedPart)
+        reconciler.scheduleReconcile();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
-    for (const id of changed) reconcile.sendProgress(id);
+    for (const id of changed) reconciler.sendProgress(id);
     changed.clear();
   }
 
@@ -99,7 +99,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     await startIpcServer<ShadowCalls>(layout.shadowSocket, {
       calls: {
         copy,
-        possible: () => copies.canCopy(),
+        canCopy: () => copier.canCopy(),
         accepting: ports.accepting,
         lacksHolder: ports.lacksHolder,
       },
@@ -107,7 +107,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     }),
     await startIpcServer<ProgressCalls>(layout.progressSocket, {
       calls: {
-        news: ({ news }) => applyNotifications(news),
+        notify: ({ notifications }) => applyNotifications(notifications),
         extension: ports.fence.extension,
         verdicts: ({ ids }) => ({
           verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),

@@ -34,7 +34,7 @@ export class PromiseRequests {
     return this.#untilNs;
   }
 
-  drop(): void {
+  clear(): void {
     this.#untilNs = 0n;
   }
 

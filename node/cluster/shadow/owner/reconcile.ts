@@ -38,10 +38,10 @@ const NS_PER_MS = 1_000_000n;
 export interface CopyReconcilerPorts {
   readonly layout: Layout;
   readonly registry: MessageRegistry;
-  readonly copies: Copier;
+  readonly copier: Copier;
   readonly notifier: HolderNotifier;
   readonly originals: Pick<RetainedOriginals, 'release'>;
-  readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
+  readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'removeDroppedRemnants'>;
   readonly drain: () => Pick<Drain, 'isHandingOver' | 'isHolding'>;
   /** The message was adopted without a claim. Its previous owner may have it too, and must not get a copy. */
   readonly isUnclaimed: (id: string) => boolean;
@@ -68,7 +68,7 @@ export class CopyReconciler {
   #earliestNs = 0n;
   /** Messages whose holder was lost, with that holder. It gets a discard once there is a new holder or the message is done. */
   readonly #lostHolders = new Map<string, string>();
-  #complete = false;
+  #isComplete = false;
   #dueNs = 0n;
   #comparing = false;
   #copying = false;
@@ -79,14 +79,14 @@ export class CopyReconciler {
   }
 
   /** True once every other gateway has reported what it holds under our epoch and dropped its earlier copies. */
-  get complete(): boolean {
-    return this.#complete;
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   /** Forgets what the others hold, and makes the next comparison due. */
   reset(): void {
     this.#lostHolders.clear();
-    this.#complete = false;
+    this.#isComplete = false;
     this.#dueNs = 0n;
   }
 
@@ -119,7 +119,7 @@ export class CopyReconciler {
       log.error({ error: (error as Error).message }, 'copies not compared');
     } finally {
       this.#isSecondPass = this.#orphans.size > 0 && !this.#isSecondPass;
-      const waitMs = this.#complete && !this.#isSecondPass ? RECONCILE_INTERVAL_MS : RECONCILE_RETRY_MS;
+      const waitMs = this.#isComplete && !this.#isSecondPass ? RECONCILE_INTERVAL_MS : RECONCILE_RETRY_MS;
       this.#dueNs = nowNs() + BigInt(waitMs) * NS_PER_MS;
       this.#comparing = false;
     }
@@ -149,7 +149,7 @@ export class CopyReconciler {
       }
     }
     this.#orphans = orphans;
-    if (allResponded && this.#dueNs !== 0n) this.#complete = true;
+    if (allResponded && this.#dueNs !== 0n) this.#isComplete = true;
   }
 
   async #scanDisk(startedNs: bigint): Promise<void> {
@@ -157,7 +157,7 @@ export class CopyReconciler {
     const ownSpool = this.#ports.ownSpool();
     const registered = new Set(registry.ids()); // One that finishes during the scan must not be registered again.
     const firstScan = await listLocalMessages(layout);
-    await ownSpool.dropAgain([...firstScan.live]);
+    await ownSpool.removeDroppedRemnants([...firstScan.live]);
     this.#arriving = firstScan.arriving;
     for (const id of firstScan.live.difference(registered)) {
       if (registry.get(id) || ownSpool.isDropped(id) || firstScan.arriving.has(id)) continue;
@@ -166,14 +166,14 @@ export class CopyReconciler {
       if (saved) registry.addProgress(saved);
       const prior = readPriorProgress(layout, id);
       if (prior)
-        registry.addProgress({ spoolId: id, recipients: [...prior.recipients], left: [...prior.left] });
+        registry.addProgress({ spoolId: id, recipients: [...prior.recipients], left: [...prior.sentIds] });
     }
     const secondScan = await listLocalMessages(layout);
     if (this.#isStopped) return;
     const onDisk = firstScan.live.union(secondScan.live);
     for (const id of [...registry.ids()])
-      if (!onDisk.has(id) && this.#predatesScan(id, startedNs)) this.done(id);
-    for (const id of secondScan.retained) if (!onDisk.has(id) && !registry.get(id)) this.done(id);
+      if (!onDisk.has(id) && this.#predatesScan(id, startedNs)) this.onMessageDone(id);
+    for (const id of secondScan.retained) if (!onDisk.has(id) && !registry.get(id)) this.onMessageDone(id);
     this.#substituteFiles = new Map();
     this.#withoutOriginal.clear();
     for (const [id, addresses] of listTlsBoundAddresses(layout)) registry.markTlsRequired(id, addresses);
@@ -260,12 +260,12 @@ export class CopyReconciler {
   }
 
   /** Cleans up after a finished message. */
-  done(id: string): void {
+  onMessageDone(id: string): void {
     const { registry, notifier, originals, layout } = this.#ports;
     const message = registry.get(id);
     if (message?.holder) notifier.discard(message.holder, id);
-    if (!message || message.held || message.savedCount > 0) removeSavedProgress(layout, id);
-    if (!message || message.held) removePriorProgress(layout, id);
+    if (!message || message.hasQuarantinedPart || message.savedCount > 0) removeSavedProgress(layout, id);
+    if (!message || message.hasQuarantinedPart) removePriorProgress(layout, id);
     this.#discardAtLostHolder(id, null);
     registry.forget(id);
     originals.release(id, this.#copying);
@@ -307,13 +307,13 @@ export class CopyReconciler {
 
   /** Copies the messages without a holder, as long as one is available. Never rejects. */
   async repairCopies(): Promise<void> {
-    if (this.#copying || !this.#ports.copies.canCopy()) return;
+    if (this.#copying || !this.#ports.copier.canCopy()) return;
     this.#copying = true;
     try {
       const uncopied = [...this.#ports.registry.entries()].filter(([, { holder }]) => holder === null);
       const ids = uncopied.map(([id]) => id);
       const workers = Array.from({ length: COPY_CONCURRENCY }, async () => {
-        for (let id = ids.shift(); id !== undefined && this.#ports.copies.canCopy(); id = ids.shift()) {
+        for (let id = ids.shift(); id !== undefined && this.#ports.copier.canCopy(); id = ids.shift()) {
           await this.#copy(id);
         }
       });
@@ -331,7 +331,7 @@ export class CopyReconciler {
     if (this.#ports.isUnclaimed(id)) return;
     const path = findOriginalFile(layout, id) ?? this.#substituteFiles.get(id);
     if (path === undefined) {
-      if (this.#ports.registry.get(id)?.held && findIncomingFile(layout, id) === null)
+      if (this.#ports.registry.get(id)?.hasQuarantinedPart && findIncomingFile(layout, id) === null)
         this.#withoutOriginal.add(id);
       return;
     }
@@ -343,7 +343,7 @@ export class CopyReconciler {
     const message = this.#ports.registry.get(id);
     const { neverCopied = false } = message ?? {};
     if (message) message.neverCopied = false;
-    const result = await this.#ports.copies
+    const result = await this.#ports.copier
       .copy(id, size, body, 'repair')
       .catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return { holder: null, mayExist: true };

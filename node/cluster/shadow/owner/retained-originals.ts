@@ -28,9 +28,9 @@ export interface RetainedOriginals {
   stop(): Promise<void>;
 }
 
-export function createRetainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): RetainedOriginals {
-  for (const name of existsSync(spoolKept) ? readdirSync(spoolKept) : []) {
-    if (RELEASED_FILE_NAME.test(name)) rmSync(join(spoolKept, name), { force: true });
+export function createRetainedOriginals({ spoolRetained, spoolSpare }: Layout, log: Log): RetainedOriginals {
+  for (const name of existsSync(spoolRetained) ? readdirSync(spoolRetained) : []) {
+    if (RELEASED_FILE_NAME.test(name)) rmSync(join(spoolRetained, name), { force: true });
   }
   const recycler = createFileRecycler(spoolSpare);
   const released: string[] = [];
@@ -40,7 +40,7 @@ export function createRetainedOriginals({ spoolKept, spoolSpare }: Layout, log: 
 
   async function recycle(paths: readonly string[]): Promise<void> {
     try {
-      await syncFolderEntries(spoolKept);
+      await syncFolderEntries(spoolRetained);
       for (const path of paths) await recycler.recycle(path);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'files of finished messages were not removed');
@@ -57,9 +57,9 @@ export function createRetainedOriginals({ spoolKept, spoolSpare }: Layout, log: 
 
   return {
     release(spoolId, mayBeOpen) {
-      const originalPath = join(spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
+      const originalPath = join(spoolRetained, `${spoolId}${SPOOL_FILE_SUFFIX}`);
       if (mayBeOpen) return rmSync(originalPath, { force: true });
-      const path = join(spoolKept, `${serial++}.tmp`);
+      const path = join(spoolRetained, `${serial++}.tmp`);
       try {
         renameSync(originalPath, path);
       } catch (error) {

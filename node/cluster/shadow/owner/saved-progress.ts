@@ -13,7 +13,8 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { extractOutcomes, progressCount, withoutStateMarkers } from '../protocol/progress.ts';
 import { type Progress, progressSchema } from '../protocol/shadow-protocol.ts';
 
-const progressPath = ({ spoolKept }: Layout, spoolId: string): string => join(spoolKept, `${spoolId}.json`);
+const progressPath = ({ spoolRetained }: Layout, spoolId: string): string =>
+  join(spoolRetained, `${spoolId}.json`);
 
 /** Writes only if there is an outcome, and more than `savedCount` to save. Returns the new count. */
 export function saveProgress(layout: Layout, current: Progress, savedCount: number): number {

@@ -1,10 +1,10 @@
 /**
- * The voter's side of a takeover without a claim (standby-takeover.ts). Its lease proves nothing to the voter of a
- * pair, whose etcd is its own. It therefore asks the standby every second what it has adopted, and delivers a copied
+ * The voter's side of a takeover without a claim (standby-takeover.ts). A lease proves nothing to the voter of a
+ * pair, which runs the only etcd. It therefore asks the standby every second what it has adopted, and delivers a copied
  * message only while the last response guarantees that the standby has not, or once the standby has been silent for
  * long enough to be presumed dead.
  *
- * Other gateways are asked until they have listed nothing once, because they may have been the standby before.
+ * Other gateways are queried until they return an empty list, because they may have been the standby before.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -52,8 +52,8 @@ export interface StandbyCheckPorts {
   readonly log: Log;
 }
 
-interface Check {
-  /** Until then, it has adopted nothing except `listed`. */
+interface PeerCheck {
+  /** Until then, the other gateway has adopted nothing except `listed`. */
   knownUntilNs: bigint;
   listed: ReadonlySet<string>;
   /** Its last response listed nothing. */
@@ -67,7 +67,7 @@ interface Check {
 
 export class StandbyCheck {
   readonly #ports: StandbyCheckPorts;
-  readonly #checks = new Map<string, Check>();
+  readonly #checks = new Map<string, PeerCheck>();
   readonly #running = new Map<string, Promise<void>>();
   /** Messages that both gateways have finished. A decision can be repeated, but they are counted once. */
   readonly #duplicates = new Set<string>();
@@ -78,7 +78,7 @@ export class StandbyCheck {
     this.#lastTickNs = ports.nowNs();
   }
 
-  #getCheck(node: string): Check {
+  #getCheck(node: string): PeerCheck {
     const check = this.#checks.get(node) ?? {
       knownUntilNs: 0n,
       listed: new Set<string>(),
@@ -93,7 +93,7 @@ export class StandbyCheck {
   }
 
   /** The gateways that may have adopted our messages without a claim. */
-  #possibleAdopters(): { node: string; check: Check; isStandby: boolean }[] {
+  #possibleAdopters(): { node: string; check: PeerCheck; isStandby: boolean }[] {
     const view = this.#ports.view();
     if (view === null || view.superseded) return [];
     const pair = findPair(view);
@@ -105,7 +105,7 @@ export class StandbyCheck {
     });
   }
 
-  #presumedDeadUntilNs({ silentMs, failedNs }: Check): bigint {
+  #presumedDeadUntilNs({ silentMs, failedNs }: PeerCheck): bigint {
     return failedNs === null || silentMs < this.#ports.waitMs()
       ? 0n
       : failedNs + BigInt(FAILURE_VALID_MS) * NS_PER_MS;
@@ -167,7 +167,7 @@ export class StandbyCheck {
     await Promise.all(this.#running.values());
   }
 
-  async #query(node: string, check: Check): Promise<void> {
+  async #query(node: string, check: PeerCheck): Promise<void> {
     const { nowNs, view, epoch, request, canDecide } = this.#ports;
     const startedNs = nowNs();
     const getPeerEpoch = (): number =>
@@ -197,7 +197,7 @@ export class StandbyCheck {
   }
 
   /** Gives up the messages that the other gateway keeps before it is informed, so that none is delivered by both. */
-  async #decide(node: string, { round, messages }: UnclaimedResponse): Promise<Check['decision']> {
+  async #decide(node: string, { round, messages }: UnclaimedResponse): Promise<PeerCheck['decision']> {
     const { getMessageStates, mayBeMissing, hasOperatorActions, relinquish, onPossibleDuplicates, log } =
       this.#ports;
     const states = await getMessageStates(messages.map(({ id }) => id));

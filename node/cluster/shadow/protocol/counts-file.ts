@@ -5,16 +5,16 @@ import { z } from 'zod';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 
-const count = z.number().int().nonnegative();
+const countSchema = z.number().int().nonnegative();
 
 const countsSchema = z.object({
   /** Undelivered local messages with and without a copy, named as in the API and the metrics. */
-  mirrored: count,
-  unmirrored: count,
+  mirrored: countSchema,
+  unmirrored: countSchema,
   /** Copies held for other gateways. */
-  held: count,
+  held: countSchema,
   /** The same by owner. They wait while their owner is down. */
-  heldFor: z.array(z.object({ node: z.string(), messages: count })).default([]),
+  heldFor: z.array(z.object({ node: z.string(), messages: countSchema })).default([]),
   /**
    * On the standby of a pair whose voter is silent: what happens to the voter's messages. `due`: they are taken over at
    * `atMs`. `never` and `older-release`: they wait for the voter or for a recovery.
@@ -28,11 +28,11 @@ const countsSchema = z.object({
     .nullable()
     .default(null),
   /** Messages that the standby has taken over without a majority, and that the voter has not been notified of yet. */
-  takenOver: count.default(0),
+  takenOver: countSchema.default(0),
   /** Messages adopted from failed gateways since `peer` started. */
-  adopted: count,
+  adopted: countSchema,
   /** Messages sent since `peer` started that another gateway may send too. */
-  possibleDoubles: count,
+  possibleDoubles: countSchema,
   /** The spool was taken over while this gateway was offline, and ownership of its messages is not settled yet. */
   returning: z.boolean(),
   /** The gateway accepts no mail and is handing over its messages before it leaves the cluster. */

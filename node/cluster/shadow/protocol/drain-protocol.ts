@@ -11,7 +11,7 @@ export function requestDrain(client: Pick<PeerClient, 'request'>, node: string):
   return queryJson(client, node, { method: 'GET', path: '/drain', timeoutMs: TIMEOUT_MS }, drainStateSchema);
 }
 
-const count = z.number().int().nonnegative();
+const countSchema = z.number().int().nonnegative();
 
 export const drainStateSchema = z.object({
   /** The gateway accepts no mail and is handing over its messages. */
@@ -20,12 +20,12 @@ export const drainStateSchema = z.object({
    * Messages remaining here: in total, in the pipeline (`inLine`), queued and quarantined (`held`). A message
    * can be in two locations.
    */
-  left: count,
-  inLine: count,
-  queued: count,
-  held: count,
+  left: countSchema,
+  inLine: countSchema,
+  queued: countSchema,
+  held: countSchema,
   /** Messages that other gateways have taken since the drain began. */
-  handedOver: count,
+  handedOver: countSchema,
   /** A sentence explaining why the drain is blocked; empty while it is progressing. */
   waitsFor: z.string(),
 });

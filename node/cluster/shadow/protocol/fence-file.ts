@@ -32,6 +32,7 @@ const fenceSchema = z.object({
 
 export interface FenceState {
   readonly openUntilNs: bigint;
+  /** Messages whose ids lack this prefix always need a verdict from `peer`. Empty if none do. */
   readonly askUnless: string;
   /** After this long without a verdict, messages are sent anyway, because a delay is worse than a duplicate. */
   readonly graceMs: number;

@@ -17,13 +17,16 @@ export function rankHolders(view: ClusterView, isBackingOff: (node: string) => b
     .filter(({ node, alive, role }) => node !== view.self && alive && role !== 'witness')
     .map(({ node, site }) => ({
       node,
-      rank: [
-        Number(isBackingOff(node) || node === leaving),
-        Number(site === (self?.site ?? '')),
-        hash('sha256', `${view.self} ${node}`),
-      ] as const,
+      isLastResort: isBackingOff(node) || node === leaving,
+      isSameSite: site === (self?.site ?? ''),
+      tieBreaker: hash('sha256', `${view.self} ${node}`),
     }))
-    .sort((a, b) => a.rank[0] - b.rank[0] || a.rank[1] - b.rank[1] || (a.rank[2] < b.rank[2] ? -1 : 1))
+    .sort(
+      (a, b) =>
+        Number(a.isLastResort) - Number(b.isLastResort) ||
+        Number(a.isSameSite) - Number(b.isSameSite) ||
+        (a.tieBreaker < b.tieBreaker ? -1 : 1),
+    )
     .map(({ node }) => node);
 }
 

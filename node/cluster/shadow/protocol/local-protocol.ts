@@ -14,7 +14,7 @@ export interface ShadowCalls {
    */
   copy(request: CopyRequest): CopyReply;
   /** Whether a message would get its copy now. */
-  possible(): boolean;
+  canCopy(): boolean;
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
   accepting(): boolean | null;
   /** Whether no other gateway responds. */
@@ -32,11 +32,12 @@ export interface CopyReply {
   readonly outcome: 'copied' | 'none' | 'deposed';
 }
 
-/** A recipient after the pipeline, with the queue entries that serve it. `open` means that these alone do not finish it. */
+/** A recipient after the pipeline, with the queue entries that serve it. */
 export interface DecidedRecipient {
   readonly recipient: string;
   readonly copies: readonly { readonly queueId: string; readonly deliverTo: string }[];
-  readonly open: boolean;
+  /** Delivering these queue entries alone does not finish the recipient. */
+  readonly isIncomplete: boolean;
 }
 
 export type ProgressNotification =
@@ -47,7 +48,7 @@ export type ProgressNotification =
       readonly recipients: readonly DecidedRecipient[];
       readonly queued: readonly string[];
       /** Part of the message was quarantined. */
-      readonly held: boolean;
+      readonly hasQuarantinedPart: boolean;
       /** The encrypted outcome and notices, for the holder (progress.ts). */
       readonly markers?: readonly string[];
     }
@@ -71,7 +72,7 @@ export type ProgressNotification =
 /** For `send` and `protect`. */
 export interface ProgressCalls {
   /** Reports a batch of progress notifications. */
-  news(request: { news: readonly ProgressNotification[] }): void;
+  notify(request: { notifications: readonly ProgressNotification[] }): void;
   verdicts(request: { ids: readonly string[] }): VerdictsReply;
   /** Fetches the fence extension (fence-file.ts). */
   extension(): FenceExtension | null;

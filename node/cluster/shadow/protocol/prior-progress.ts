@@ -24,7 +24,7 @@ const priorProgressSchema = z.object({
 export interface PriorProgress {
   readonly recipients: ReadonlySet<string>;
   /** Ids of the queue entries that have already been sent. */
-  readonly left: ReadonlySet<string>;
+  readonly sentIds: ReadonlySet<string>;
   /** The addresses that were still pending; empty if unknown. */
   readonly waiting: readonly string[];
   /** Recipients for whom an operator has bounced it. */
@@ -51,7 +51,7 @@ export function readPriorProgress(layout: Layout, spoolId: string): PriorProgres
     const { recipients, left, bounced } = priorProgressSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
     return {
       recipients: new Set(recipients),
-      left: new Set(left),
+      sentIds: new Set(left),
       waiting: extractWaitingAddresses(left),
       bounced: new Set([...bounced, ...extractBouncedAddresses(left)]),
     };

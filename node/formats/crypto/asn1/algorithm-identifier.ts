@@ -11,15 +11,15 @@ export interface AlgorithmIdentifier {
 }
 
 /** `parameters`: `'absent'`, `'null'`, or encoded. */
-export function algorithm(dotted: string, parameters: Der | 'absent' | 'null'): DerNode {
-  if (parameters === 'absent') return sequence(oid(dotted));
-  return sequence(oid(dotted), parameters === 'null' ? asn1Null() : parameters);
+export function algorithm(dottedOid: string, parameters: Der | 'absent' | 'null'): DerNode {
+  if (parameters === 'absent') return sequence(oid(dottedOid));
+  return sequence(oid(dottedOid), parameters === 'null' ? asn1Null() : parameters);
 }
 
 export function readAlgorithm(cursor: BerCursor): AlgorithmIdentifier {
   const fields = cursor.sequence();
-  const dotted = fields.oid();
+  const dottedOid = fields.oid();
   const parameters = fields.atEnd ? null : fields.next().raw;
   fields.finish();
-  return { oid: dotted, parameters };
+  return { oid: dottedOid, parameters };
 }

@@ -223,7 +223,7 @@ function readRange(bytes: Uint8Array, start: number, end: number) {
     const contentEnd = contentStart + length;
     return { contentStart, contentEnd, end: contentEnd };
   }
-  const contentEnd = endOfIndefinite(bytes, contentStart, end);
+  const contentEnd = findEndOfContents(bytes, contentStart, end);
   return { contentStart, contentEnd, end: contentEnd + 2 };
 }
 
@@ -262,7 +262,7 @@ function readLength(bytes: Uint8Array, start: number, end: number): number {
 }
 
 /** The offset of the end-of-contents octets that close an indefinite length. Iterative, so nesting uses no stack. */
-function endOfIndefinite(bytes: Uint8Array, contentStart: number, end: number): number {
+function findEndOfContents(bytes: Uint8Array, contentStart: number, end: number): number {
   let position = contentStart;
   let openElements = 1;
   for (;;) {

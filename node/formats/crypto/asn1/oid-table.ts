@@ -188,7 +188,7 @@ const names = new Map<string, OidName>(
   Object.entries(OID).map(([name, dotted]) => [dotted, name as OidName]),
 );
 
-/** Our name of an object identifier, or null. */
-export function oidName(dotted: string): OidName | null {
+/** Returns the identifier's key in `OID`, or null. */
+export function findOidName(dotted: string): OidName | null {
   return names.get(dotted) ?? null;
 }

@@ -48,21 +48,22 @@ export function decodeOid(content: Uint8Array): string {
 function decode(content: Uint8Array): string {
   const arcs: (number | bigint)[] = [];
   let arc = 0;
-  let big: bigint | null = null; // Arcs beyond 2^53 exist (UUIDs under 2.25).
-  let started = false;
+  let bigArc: bigint | null = null; // Arcs beyond 2^53 exist (UUIDs under 2.25).
+  let isMidArc = false;
   for (const byte of content) {
-    if (!started && byte === 0x80) throw new Asn1Error('malformed', 'object identifier with leading zero');
-    started = byte >= 0x80;
-    if (big === null && arc > 0x3f_ffff_ffff) big = BigInt(arc);
-    if (big === null) arc = arc * 128 + (byte & 0x7f);
-    else big = (big << 7n) | BigInt(byte & 0x7f);
-    if (started) continue;
-    arcs.push(big ?? arc);
+    if (!isMidArc && byte === 0x80) throw new Asn1Error('malformed', 'object identifier with leading zero');
+    isMidArc = byte >= 0x80;
+    if (bigArc === null && arc > 0x3f_ffff_ffff) bigArc = BigInt(arc);
+    if (bigArc === null) arc = arc * 128 + (byte & 0x7f);
+    else bigArc = (bigArc << 7n) | BigInt(byte & 0x7f);
+    if (isMidArc) continue;
+    arcs.push(bigArc ?? arc);
     arc = 0;
-    big = null;
+    bigArc = null;
   }
   const head = arcs[0] as number | bigint;
-  const root = head < 40 ? 0 : head < 80 ? 1 : 2;
+  // The first two arcs share one number, 40 * root + second, and the root is at most 2.
+  const root = Math.min(2, Math.floor(Number(head) / 40));
   const second = typeof head === 'bigint' ? head - 80n : head - root * 40;
   return [root, second, ...arcs.slice(1)].join('.');
 }

@@ -45,7 +45,7 @@ export class BerStream {
   get peek(): number | null {
     const { end } = this.#container;
     if (end !== null) return this.offset >= end ? null : this.#byteAt(0);
-    if (this.#containers.length === 0) return this.#available(1) ? this.#byteAt(0) : null;
+    if (this.#containers.length === 0) return this.#ensureAvailable(1) ? this.#byteAt(0) : null;
     const first = this.#byteAt(0);
     if (first !== 0) return first;
     if (this.#byteAt(1) !== 0) throw new Asn1Error('malformed', 'tag 0 in an indefinite length');
@@ -78,7 +78,7 @@ export class BerStream {
         openElements -= 1;
         continue;
       }
-      const header = this.#header();
+      const header = this.#readHeader();
       append(header.raw);
       if (header.length === null) {
         openElements += 1;
@@ -92,7 +92,7 @@ export class BerStream {
 
   /** Yields the content of an OCTET STRING with the given tag, primitive or segmented. Must be consumed completely. */
   *octets(primitiveTag: number = TAG.octetString): Generator<Uint8Array> {
-    const header = this.#header();
+    const header = this.#readHeader();
     if (header.tag === primitiveTag && header.length !== null) {
       yield* this.#chunks(header.length);
       return;
@@ -106,7 +106,7 @@ export class BerStream {
         this.leave();
         continue;
       }
-      const segment = this.#header();
+      const segment = this.#readHeader();
       if (segment.tag === TAG.octetString && segment.length !== null) yield* this.#chunks(segment.length);
       else if (segment.tag === (TAG.octetString | CONSTRUCTED)) this.#push(segment);
       else throw new Asn1Error('malformed', 'a segment is not an OCTET STRING');
@@ -115,7 +115,9 @@ export class BerStream {
 
   /** Skips whole elements whose size is known from an earlier pass. */
   skip(sizeBytes: number): void {
-    for (const _ of this.#chunks(this.#checkBounds(sizeBytes)));
+    for (const _chunk of this.#chunks(this.#checkBounds(sizeBytes))) {
+      // Iterating advances the position.
+    }
   }
 
   /** Lets the source release its resources. */
@@ -147,10 +149,10 @@ export class BerStream {
       const code = found === null ? 'truncated' : 'malformed';
       throw new Asn1Error(code, `expected tag 0x${tag.toString(16)}, found ${text}`);
     }
-    return this.#header();
+    return this.#readHeader();
   }
 
-  #header(): Header {
+  #readHeader(): Header {
     const start = this.#take(2);
     const [tag, first] = start as unknown as [number, number];
     if ((tag & 0x1f) === 0x1f) throw new Asn1Error('unsupported', 'tag number above 30');
@@ -177,12 +179,13 @@ export class BerStream {
 
   #byteAt(ahead: number): number {
     this.#checkBounds(ahead + 1);
-    if (!this.#available(ahead + 1)) throw new Asn1Error('truncated', 'the input ends inside an element');
+    if (!this.#ensureAvailable(ahead + 1))
+      throw new Asn1Error('truncated', 'the input ends inside an element');
     return this.#chunk[this.#position + ahead] as number;
   }
 
   /** Makes a few octets contiguous in the current chunk, joining chunks if needed. Returns false at the end of the input. */
-  #available(count: number): boolean {
+  #ensureAvailable(count: number): boolean {
     while (this.#chunk.length - this.#position < count) {
       const next = this.#source.next();
       if (next.done === true) return false;
@@ -210,7 +213,7 @@ export class BerStream {
   *#chunks(count: number): Generator<Uint8Array> {
     let remaining = count;
     while (remaining > 0) {
-      if (!this.#available(1)) throw new Asn1Error('truncated', 'the input ends inside an element');
+      if (!this.#ensureAvailable(1)) throw new Asn1Error('truncated', 'the input ends inside an element');
       const chunk = this.#chunk.subarray(this.#position, this.#position + remaining);
       this.#position += chunk.length;
       remaining -= chunk.length;

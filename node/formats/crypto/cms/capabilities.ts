@@ -13,7 +13,7 @@ import { listExtensionCiphers } from './extension-registry.ts';
 const CAPABILITIES_MAX = 64;
 
 /** RFC 9936 §2.4, RFC 9882 appendix A */
-export const POST_QUANTUM = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
+export const POST_QUANTUM_OIDS = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
 
 /** The algorithms that Sealgate accepts by default. Sent with every signature. */
 const BUILT_IN = [
@@ -27,11 +27,11 @@ const BUILT_IN = [
   // RFC 5753 §5, RFC 8418 §4: the scheme, and the key wrap as its parameter.
   algorithm(OID.ecdhStdSha256, algorithm(OID.aes256Wrap, 'absent')),
   algorithm(OID.ecdhHkdfSha256, algorithm(OID.aes256Wrap, 'absent')),
-  ...POST_QUANTUM.map((type) => algorithm(type, 'absent')),
+  ...POST_QUANTUM_OIDS.map((type) => algorithm(type, 'absent')),
 ];
 
 /** Includes ciphers added by extensions. */
-export function announcedCapabilities(): Buffer {
+export function encodeAnnouncedCapabilities(): Buffer {
   return encodeDer(
     sequence(...BUILT_IN, ...listExtensionCiphers().map(({ oid }) => algorithm(oid, 'absent'))),
   );

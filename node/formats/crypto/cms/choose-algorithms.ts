@@ -9,7 +9,7 @@ import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { SignatureScheme } from '../key-operations/port.ts';
-import { POST_QUANTUM } from './capabilities.ts';
+import { POST_QUANTUM_OIDS } from './capabilities.ts';
 import type { ContentAlgorithm } from './content-cipher.ts';
 import { listExtensionCiphers } from './extension-registry.ts';
 import { curveHash } from './key-strength.ts';
@@ -46,25 +46,25 @@ type Capabilities = readonly AlgorithmIdentifier[] | null;
 const announces = (capabilities: Capabilities, oid: string): boolean =>
   capabilities?.some((capability) => capability.oid === oid) ?? false;
 
-const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
+const CBC_OIDS = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
 /** GCM if all recipients announced it; AES-128-CBC if one announced that but no AES-256. */
 function chooseContentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgorithm {
   const announcedByAll = (oid: string) =>
-    capabilityLists.length > 0 && capabilityLists.every((item) => announces(item, oid));
+    capabilityLists.length > 0 && capabilityLists.every((list) => announces(list, oid));
   if (announcedByAll(OID.aes256Gcm)) return 'aes-256-gcm';
   if (announcedByAll(OID.aes128Gcm)) return 'aes-128-gcm';
   // An extension's cipher is used only if no recipient accepts the standard ones.
   const acceptsStandard = capabilityLists.some(
-    (item) => item === null || CBC.some((oid) => announces(item, oid)),
+    (list) => list === null || CBC_OIDS.some((oid) => announces(list, oid)),
   );
   const extensionCipher = acceptsStandard
     ? undefined
     : listExtensionCiphers().find(({ oid }) => announcedByAll(oid));
   if (extensionCipher) return `added:${extensionCipher.oid}`;
   const needsAes128 = capabilityLists.some(
-    (item) =>
-      announces(item, OID.aes128Cbc) && !announces(item, OID.aes256Cbc) && !announces(item, OID.aes256Gcm),
+    (list) =>
+      announces(list, OID.aes128Cbc) && !announces(list, OID.aes256Cbc) && !announces(list, OID.aes256Gcm),
   );
   return needsAes128 ? 'aes-128-cbc' : 'aes-256-cbc';
 }
@@ -109,7 +109,7 @@ export function signatureKind(capabilities: Capabilities): 'ml-dsa' | 'pss' | 'p
  */
 export const allSupportPostQuantum = (capabilityLists: readonly Capabilities[]): boolean =>
   capabilityLists.length > 0 &&
-  capabilityLists.every((item) => POST_QUANTUM.every((type) => announces(item, type)));
+  capabilityLists.every((list) => POST_QUANTUM_OIDS.every((type) => announces(list, type)));
 
 /** RFC 4055 §3.1 */
 const PSS_SALT_BYTES = 32;
@@ -122,7 +122,7 @@ export function chooseScheme(
   const key = certificate.publicKey;
   switch (key?.asymmetricKeyType) {
     case 'rsa':
-      if (capabilityLists.length === 0 || !capabilityLists.every((item) => announces(item, OID.rsaPss))) {
+      if (capabilityLists.length === 0 || !capabilityLists.every((list) => announces(list, OID.rsaPss))) {
         return { scheme: 'rsa-pkcs1', hash: 'sha256' };
       }
       return { scheme: 'rsa-pss', hash: 'sha256', saltBytes: PSS_SALT_BYTES };

@@ -32,9 +32,9 @@ export function detectCmsType(cms: Iterable<Uint8Array>): CmsType {
 /** Reads a ContentInfo (RFC 5652 §3) up to its content and returns the content type. Throws Asn1Error. */
 export function enterContentInfo(stream: BerStream): string {
   stream.enter(TAG.sequence);
-  return readType(stream);
+  return readContentTypeOid(stream);
 }
 
-export function readType(stream: BerStream): string {
+export function readContentTypeOid(stream: BerStream): string {
   return readBer(stream.element(OID_ELEMENT_BYTES_MAX), TAG.oid).oid();
 }

@@ -7,7 +7,7 @@ import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { BerStream } from './ber-stream.ts';
-import { enterContentInfo, readType } from './cms-type.ts';
+import { enterContentInfo, readContentTypeOid } from './cms-type.ts';
 
 const SMALL_ELEMENT_BYTES_MAX = 4096;
 
@@ -43,7 +43,7 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
     const algorithm = readAlgorithm(new BerCursor(stream.element(SMALL_ELEMENT_BYTES_MAX)));
     if (algorithm.oid !== OID.zlibCompress) return report('unsupported-algorithm');
     stream.enter(TAG.sequence);
-    contentType = readType(stream);
+    contentType = readContentTypeOid(stream);
     stream.enter(contextTag(0, true));
     for await (const chunk of inflateChunks(stream.octets())) {
       contentBytes += chunk.length;

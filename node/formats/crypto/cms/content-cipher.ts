@@ -26,6 +26,7 @@ export type ContentAlgorithm = BuiltInAlgorithm | `added:${string}`;
 
 interface CipherSpec {
   readonly oid: string;
+  /** The display name. */
   readonly text: string;
   readonly cipher: BuiltInAlgorithm | 'aes-192-gcm' | 'des-ede3-cbc';
   readonly keyBytes: 16 | 24 | 32;
@@ -96,7 +97,7 @@ const resolveExtensionCipher = (cipher: ContentAlgorithm): ExtensionCipher | nul
 export const isAuthenticated = (cipher: ContentAlgorithm): boolean =>
   resolveExtensionCipher(cipher)?.authenticated ?? cipher.endsWith('gcm');
 
-export const contentCipherText = (cipher: ContentAlgorithm): string =>
+export const formatContentCipher = (cipher: ContentAlgorithm): string =>
   resolveExtensionCipher(cipher)?.name ?? cipher.toUpperCase();
 
 /** Unsupported ciphers, listed for error messages. They were never part of S/MIME, but some clients used them. */
@@ -115,6 +116,7 @@ const UNSUPPORTED_CIPHERS: Readonly<Record<string, string>> = {
 export const unsupportedCipherName = (oid: string): string => UNSUPPORTED_CIPHERS[oid] ?? oid;
 
 interface NamedCipher {
+  /** The display name. */
   readonly text: string;
   readonly strength: 'fine' | 'weak';
   /** The option that the caller must enable to accept this cipher, or null if it is always accepted. */

@@ -10,22 +10,22 @@ export interface Content {
 
 /** Collects small content into one array. */
 export function toBuffer(content: Content): Buffer {
-  const whole = Buffer.allocUnsafe(content.sizeBytes);
+  const buffer = Buffer.allocUnsafe(content.sizeBytes);
   let position = 0;
   for (const chunk of content.chunks()) {
-    whole.set(chunk, position);
+    buffer.set(chunk, position);
     position += chunk.length;
   }
   if (position !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
-  return whole;
+  return buffer;
 }
 
 const CACHED_BYTES_MAX = 128 * 1024;
 
 /** Small content is produced once and kept as one chunk. Large content is produced again for each pass. */
-export function sizedContent(chunks: () => Iterable<Uint8Array>, sizeBytes: number): Content {
+export function createSizedContent(chunks: () => Iterable<Uint8Array>, sizeBytes: number): Content {
   const content = { sizeBytes, chunks };
   if (sizeBytes > CACHED_BYTES_MAX) return content;
-  const whole = [toBuffer(content)];
-  return { sizeBytes, chunks: () => whole };
+  const cachedChunks = [toBuffer(content)];
+  return { sizeBytes, chunks: () => cachedChunks };
 }

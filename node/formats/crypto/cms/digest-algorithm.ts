@@ -5,6 +5,7 @@ import type { HashName } from '../key-operations/port.ts';
 export interface DigestAlgorithm {
   readonly hash: HashName | 'md5';
   readonly oid: string;
+  /** The display name. */
   readonly text: string;
   readonly strength: 'fine' | 'weak' | 'forbidden';
 }
@@ -19,7 +20,7 @@ const DIGESTS: readonly DigestAlgorithm[] = [
 ];
 
 /** Broken digests, listed only so that they can be named. */
-const BROKEN: Readonly<Record<string, string>> = {
+const BROKEN_DIGESTS: Readonly<Record<string, string>> = {
   [OID.md2]: 'MD2',
   '1.2.840.113549.2.4': 'MD4',
   '1.3.14.3.2.19': 'MDC2',
@@ -27,7 +28,7 @@ const BROKEN: Readonly<Record<string, string>> = {
 };
 
 /** The name of a known broken digest, or null. */
-export const brokenDigestName = (oid: string): string | null => BROKEN[oid] ?? null;
+export const brokenDigestName = (oid: string): string | null => BROKEN_DIGESTS[oid] ?? null;
 
 const byOid = new Map(DIGESTS.map((digest) => [digest.oid, digest]));
 const byHash = new Map(DIGESTS.map((digest) => [digest.hash, digest]));

@@ -23,7 +23,7 @@ import {
   newSendCipher,
   type SendCipher,
 } from './content-cipher.ts';
-import { type EnvelopeRecipient, recipientInfo } from './recipient-info.ts';
+import { type EnvelopeRecipient, encodeRecipientInfo } from './recipient-info.ts';
 
 /**
  * Each pass over the result encrypts `content` again with the same key and nonce, so `content` must yield the same
@@ -32,16 +32,16 @@ import { type EnvelopeRecipient, recipientInfo } from './recipient-info.ts';
  * Throws RecipientKeyError if a certificate's key cannot encrypt. Iteration throws RangeError if `content` does not
  * have its declared size.
  */
-export function envelop(
+export function createEnvelope(
   content: Content,
   request: { readonly recipients: readonly EnvelopeRecipient[]; readonly algorithm: ContentAlgorithm },
 ): Content {
   const cipher = newSendCipher(request.algorithm);
-  const infos = request.recipients.map((recipient) => recipientInfo(recipient, cipher.key));
+  const recipientInfos = request.recipients.map((recipient) => encodeRecipientInfo(recipient, cipher.key));
   const encryptedBytes = cipher.authenticated
     ? content.sizeBytes
     : content.sizeBytes - (content.sizeBytes % AES_BLOCK_BYTES) + AES_BLOCK_BYTES;
-  const head = envelopePrefix(cipher, infos, encryptedBytes);
+  const head = envelopePrefix(cipher, recipientInfos, encryptedBytes);
   const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   return {
     sizeBytes: head.length + encryptedBytes + tailBytes,
@@ -68,14 +68,14 @@ function* encryptContent(content: Content, { begin, authenticated }: SendCipher)
 }
 
 /** Everything in front of the encrypted octets. */
-function envelopePrefix(cipher: SendCipher, infos: readonly Der[], encryptedBytes: number): Buffer {
+function envelopePrefix(cipher: SendCipher, recipientInfos: readonly Der[], encryptedBytes: number): Buffer {
   const type = encodeDer(oid(OID.data));
   const identifier = encodeDer(cipher.identifier);
   const encryptedHeader = encodeDerHeader(contextTag(0, false), encryptedBytes);
   const infoBytes = type.length + identifier.length + encryptedHeader.length + encryptedBytes;
   const contentInfo = encodeDerHeader(TAG.sequence, infoBytes);
-  const recipients = encodeDer(setOf(infos));
-  const version = encodeDer(integer(envelopeVersion(cipher, infos)));
+  const recipients = encodeDer(setOf(recipientInfos));
+  const version = encodeDer(integer(envelopeVersion(cipher, recipientInfos)));
   const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   const bodyBytes = version.length + recipients.length + contentInfo.length + infoBytes + tailBytes;
   const body = encodeDerHeader(TAG.sequence, bodyBytes);
@@ -88,9 +88,9 @@ function envelopePrefix(cipher: SendCipher, infos: readonly Der[], encryptedByte
 }
 
 /** RFC 5652 §6.1: 0 when all recipients are of version 0, else 2. RFC 5083 §2.1: always 0. */
-function envelopeVersion({ authenticated }: SendCipher, infos: readonly Der[]): number {
+function envelopeVersion({ authenticated }: SendCipher, recipientInfos: readonly Der[]): number {
   if (authenticated) return 0;
-  return infos.every(isVersion0) ? 0 : 2;
+  return recipientInfos.every(isVersion0) ? 0 : 2;
 }
 
 /** KeyTransRecipientInfo of version 0: SEQUENCE, then INTEGER 0. */

@@ -22,22 +22,22 @@ export interface ExtensionCipher {
   decrypt(key: Uint8Array, nonce: Uint8Array, additionalData: Uint8Array | null): DecipherGCM;
 }
 
-const byOid = new Map<string, ExtensionCipher>();
+const ciphersByOid = new Map<string, ExtensionCipher>();
 
-export const addCipher = (cipher: ExtensionCipher): void => void byOid.set(cipher.oid, cipher);
+export const addCipher = (cipher: ExtensionCipher): void => void ciphersByOid.set(cipher.oid, cipher);
 
-export const findExtensionCipher = (oid: string): ExtensionCipher | null => byOid.get(oid) ?? null;
+export const findExtensionCipher = (oid: string): ExtensionCipher | null => ciphersByOid.get(oid) ?? null;
 
-export const listExtensionCiphers = (): readonly ExtensionCipher[] => [...byOid.values()];
+export const listExtensionCiphers = (): readonly ExtensionCipher[] => [...ciphersByOid.values()];
 
 // Profiles that an extension has added (node/formats/extensions/extension.ts).
 
-const byName = new Map<string, readonly AlgorithmIdentifier[]>();
+const profilesByName = new Map<string, readonly AlgorithmIdentifier[]>();
 
 export const addProfile = (name: string, capabilities: readonly AlgorithmIdentifier[]): void =>
-  void byName.set(name, capabilities);
+  void profilesByName.set(name, capabilities);
 
 export const findExtensionProfile = (name: string): readonly AlgorithmIdentifier[] | null =>
-  byName.get(name) ?? null;
+  profilesByName.get(name) ?? null;
 
-export const listExtensionProfileNames = (): readonly string[] => [...byName.keys()];
+export const listExtensionProfileNames = (): readonly string[] => [...profilesByName.keys()];

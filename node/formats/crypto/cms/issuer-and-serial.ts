@@ -46,19 +46,19 @@ export function candidateKeyIds(certificate: X509Certificate): readonly Uint8Arr
 }
 
 /** Whether a recipient entry is for the key of this certificate. */
-export function isRecipient(certificate: X509Certificate, name: CertificateIdentifier): boolean {
-  if (name.form === 'issuer-and-serial') return matchesIdentifier(certificate, name);
-  return candidateKeyIds(certificate).some((keyId) => Buffer.compare(keyId, name.keyId) === 0);
+export function isRecipient(certificate: X509Certificate, identifier: CertificateIdentifier): boolean {
+  if (identifier.form === 'issuer-and-serial') return matchesIdentifier(certificate, identifier);
+  return candidateKeyIds(certificate).some((keyId) => Buffer.compare(keyId, identifier.keyId) === 0);
 }
 
 /** Compared octet by octet: the sender copied both from the certificate. */
-export function matchesIdentifier(certificate: X509Certificate, name: CertificateIdentifier): boolean {
-  if (name.form === 'subject-key-id') {
+export function matchesIdentifier(certificate: X509Certificate, identifier: CertificateIdentifier): boolean {
+  if (identifier.form === 'subject-key-id') {
     const subjectKeyId = certificate.extensions.subjectKeyId;
-    return subjectKeyId !== null && Buffer.compare(subjectKeyId, name.keyId) === 0;
+    return subjectKeyId !== null && Buffer.compare(subjectKeyId, identifier.keyId) === 0;
   }
   return (
-    Buffer.compare(certificate.serialOctets, name.serial) === 0 &&
-    Buffer.compare(certificate.issuer.der, name.issuer) === 0
+    Buffer.compare(certificate.serialOctets, identifier.serial) === 0 &&
+    Buffer.compare(certificate.issuer.der, identifier.issuer) === 0
   );
 }

@@ -69,7 +69,7 @@ const SEND_SCHEMES = {
   sha512: OID.ecdhStdSha512,
 } as const;
 
-export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: number): SendAgreement {
+export function createSendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: number): SendAgreement {
   const wrapOid = Object.keys(WRAPS).find((id) => WRAPS[id]?.keyBytes === contentKeyBytes) ?? OID.aes128Wrap;
   const wrapIdentifier = encodeDer(algorithm(wrapOid, 'absent'));
   const oid = SEND_SCHEMES[kind];
@@ -89,7 +89,7 @@ export function sendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyBytes: 
 export interface ReceivedAgreement {
   readonly text: string;
   /** Returns null if the wrapped key fails its integrity check. */
-  unwrap(sharedSecret: Uint8Array, wrapped: Uint8Array, userKeying: Uint8Array | null): Buffer | null;
+  unwrap(sharedSecret: Uint8Array, wrapped: Uint8Array, userKeyingMaterial: Uint8Array | null): Buffer | null;
 }
 
 /** Null for an unknown scheme or wrap. Throws Asn1Error. */
@@ -100,8 +100,8 @@ export function readAgreement({ oid, parameters }: AlgorithmIdentifier): Receive
   if (wrap === undefined) return null;
   return {
     text: `${scheme.kdf === 'hkdf' ? 'ECDH-HKDF' : 'ECDH'}, AES-${wrap.keyBytes * 8} key wrap`,
-    unwrap: (sharedSecret, wrapped, userKeying) => {
-      const info = sharedInfo(parameters, userKeying, wrap.keyBytes);
+    unwrap: (sharedSecret, wrapped, userKeyingMaterial) => {
+      const info = sharedInfo(parameters, userKeyingMaterial, wrap.keyBytes);
       try {
         const key = derive(scheme, sharedSecret, info, wrap.keyBytes);
         const unwrapping = createDecipheriv(wrap.cipher, key, WRAP_IV);
@@ -114,10 +114,14 @@ export function readAgreement({ oid, parameters }: AlgorithmIdentifier): Receive
 }
 
 /** ECC-CMS-SharedInfo (RFC 5753 §7.2): the wrap algorithm as sent, the sender's salt, the key's length in bits. */
-function sharedInfo(wrapIdentifier: Uint8Array, userKeying: Uint8Array | null, keyBytes: number): Buffer {
+function sharedInfo(
+  wrapIdentifier: Uint8Array,
+  userKeyingMaterial: Uint8Array | null,
+  keyBytes: number,
+): Buffer {
   const bits = Buffer.alloc(4);
   bits.writeUInt32BE(keyBytes * 8);
-  const salt = userKeying === null ? [] : [explicit(0, octetString(userKeying))];
+  const salt = userKeyingMaterial === null ? [] : [explicit(0, octetString(userKeyingMaterial))];
   return encodeDer(sequence(wrapIdentifier, ...salt, explicit(2, octetString(bits))));
 }
 

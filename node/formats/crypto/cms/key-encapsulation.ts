@@ -35,15 +35,15 @@ const SEND_WRAP = OID.aes256Wrap;
 const SEND_WRAP_BYTES = 32;
 
 /** RFC 9629 §5: the KDF's info input, built from the message's raw fields. */
-const otherInfo = (wrap: Der, kekBytes: number, userKeying: Der | null): Buffer =>
-  encodeDer(sequence(wrap, integer(kekBytes), ...(userKeying === null ? [] : [userKeying])));
+const otherInfo = (wrap: Der, kekBytes: number, userKeyingMaterial: Der | null): Buffer =>
+  encodeDer(sequence(wrap, integer(kekBytes), ...(userKeyingMaterial === null ? [] : [userKeyingMaterial])));
 
 /** HKDF without a salt (RFC 9936 §2.2.1). */
 const derive = (hash: HashName, secret: Uint8Array, info: Uint8Array, kekBytes: number): Buffer =>
   Buffer.from(hkdfSync(hash, secret, new Uint8Array(0), info, kekBytes));
 
 /** OtherRecipientInfo for an ML-KEM key; `name`: a RecipientIdentifier. */
-export function keyEncapsulation(name: DerNode, key: KeyObject, contentKey: Uint8Array): DerNode {
+export function encodeKemRecipientInfo(name: DerNode, key: KeyObject, contentKey: Uint8Array): DerNode {
   const { sharedKey, ciphertext } = encapsulate(key);
   const wrap = algorithm(SEND_WRAP, 'absent');
   const kek = derive('sha256', sharedKey, otherInfo(wrap, SEND_WRAP_BYTES, null), SEND_WRAP_BYTES);
@@ -78,7 +78,7 @@ export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
   const ciphertext = fields.octets();
   const hash = KDFS[readAlgorithm(fields).oid];
   const kekBytes = fields.number();
-  const userKeying = fields.optionalContext(0)?.raw ?? null;
+  const userKeyingMaterial = fields.optionalContext(0)?.raw ?? null;
   const wrapIdentifier = fields.next(TAG.sequence).raw;
   const wrapped = fields.octets();
   fields.finish();
@@ -94,7 +94,12 @@ export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
     text,
     unwrap(sharedSecret) {
       try {
-        const kek = derive(hash, sharedSecret, otherInfo(wrapIdentifier, kekBytes, userKeying), kekBytes);
+        const kek = derive(
+          hash,
+          sharedSecret,
+          otherInfo(wrapIdentifier, kekBytes, userKeyingMaterial),
+          kekBytes,
+        );
         const unwrapping = createDecipheriv(wrap.cipher, kek, WRAP_IV);
         return Buffer.concat([unwrapping.update(wrapped), unwrapping.final()]);
       } catch {

@@ -5,7 +5,7 @@ import type { KeyObject } from 'node:crypto';
  * RSA keys of 1024–2047 bits are weak and shorter ones are rejected. Keys above 4096 bits are unsupported, because a
  * long modulus can be used for denial of service.
  */
-const RSA_BITS_REFUSED_BELOW = 1024;
+const RSA_BITS_FORBIDDEN_BELOW = 1024;
 const RSA_BITS_WEAK_BELOW = 2048;
 const RSA_BITS_MAX = 4096;
 /** DSA keys had at most 1,024 bits before FIPS 186-3. */
@@ -22,6 +22,7 @@ const STRONG_CURVES = new Set([
 type Strength = 'fine' | 'weak' | 'forbidden' | 'unsupported';
 
 export interface NamedStrength {
+  /** The algorithm's display name, such as `RSA-3072`. */
   readonly text: string;
   readonly strength: Strength;
 }
@@ -54,7 +55,7 @@ export function keyStrength(key: KeyObject): NamedStrength {
 }
 
 function rsaStrength(bits: number): Strength {
-  if (bits < RSA_BITS_REFUSED_BELOW) return 'forbidden';
+  if (bits < RSA_BITS_FORBIDDEN_BELOW) return 'forbidden';
   if (bits > RSA_BITS_MAX) return 'unsupported';
   return bits < RSA_BITS_WEAK_BELOW ? 'weak' : 'fine';
 }

@@ -43,7 +43,7 @@ export function readTransport({ oid, parameters }: AlgorithmIdentifier): KeyTran
   return { scheme: 'rsa-oaep', hash, mgfHash, label };
 }
 
-export function transportText(transport: KeyTransport): string {
+export function formatTransport(transport: KeyTransport): string {
   return transport.scheme === 'rsa-pkcs1' ? 'RSA' : `RSA-OAEP with ${digestByName(transport.hash).text}`;
 }
 

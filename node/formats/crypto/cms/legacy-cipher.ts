@@ -43,7 +43,7 @@ export function readLegacyCipher({ oid, parameters }: AlgorithmIdentifier): Lega
       return { text: 'DES', weakCipher: 'des', keyBytes: DES_BLOCK_BYTES, decipher };
     }
     case OID.rc2Cbc:
-      return rc2(parameters);
+      return readRc2Cipher(parameters);
     case OID.rc4:
       return { text: 'RC4', weakCipher: 'rc4', keyBytes: RC4_KEY_BYTES, decipher: rc4 };
     default:
@@ -58,14 +58,14 @@ function validateIv(iv: Uint8Array | null): Uint8Array {
   return iv;
 }
 
-function rc2(parameters: Uint8Array | null): LegacyCipher {
+function readRc2Cipher(parameters: Uint8Array | null): LegacyCipher {
   const element = parameters === null ? null : readBer(parameters);
-  const isBare = element !== null && element.tag === TAG.octetString;
-  const fields = element === null || isBare ? null : element.children();
+  const isIvOnly = element !== null && element.tag === TAG.octetString;
+  const fields = element === null || isIvOnly ? null : element.children();
   const version = fields?.peek === TAG.integer ? fields.number() : null;
   const bits = version === null ? RC2_BITS_DEFAULT : RC2_BITS[version];
   if (bits === undefined) throw new Asn1Error('unsupported', 'RC2 with another key size');
-  const iv = validateIv(isBare ? element.octets() : (fields?.octets() ?? null));
+  const iv = validateIv(isIvOnly ? element.octets() : (fields?.octets() ?? null));
   const decipher = (key: Uint8Array) => rc2Decipher(key, bits, iv);
   return { text: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
 }

@@ -14,7 +14,7 @@ import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { BerStream } from './ber-stream.ts';
-import { enterContentInfo, readType } from './cms-type.ts';
+import { enterContentInfo, readContentTypeOid } from './cms-type.ts';
 import {
   type AuthenticatedCipher,
   type ReceivedCipher,
@@ -62,7 +62,7 @@ function readEnvelopeHeader(
   if (stream.peek === contextTag(0, true)) stream.element(SKIPPED_BYTES_MAX);
   const { match, usesDiffieHellman } = readRecipients(stream, keys, recipientCache);
   stream.enter(TAG.sequence);
-  const contentType = readType(stream);
+  const contentType = readContentTypeOid(stream);
   const algorithm = readAlgorithm(new BerCursor(stream.element(ALGORITHM_BYTES_MAX)));
   const cipher = readContentCipher(algorithm);
   if (cipher !== null && cipher.authenticated !== authenticated) {

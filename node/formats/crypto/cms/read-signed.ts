@@ -12,7 +12,7 @@ import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { BerStream } from './ber-stream.ts';
-import { enterContentInfo, readType } from './cms-type.ts';
+import { enterContentInfo, readContentTypeOid } from './cms-type.ts';
 import { digestByOid } from './digest-algorithm.ts';
 import { type CertificateIdentifier, matchesIdentifier } from './issuer-and-serial.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
@@ -56,7 +56,7 @@ export interface SignedReport {
   readonly crls: readonly Uint8Array[];
 }
 
-interface Parsed {
+interface ParsedSignedData {
   contentType: string | null;
   embedded: boolean;
   digests: Map<string, Hash>;
@@ -66,7 +66,7 @@ interface Parsed {
 }
 
 export function readSigned(source: SignedSource): SignedReport {
-  const parsed: Parsed = {
+  const parsed: ParsedSignedData = {
     contentType: null,
     embedded: false,
     digests: new Map(),
@@ -84,7 +84,7 @@ export function readSigned(source: SignedSource): SignedReport {
 
 function findProblem(
   { detached }: SignedSource,
-  { embedded }: Parsed,
+  { embedded }: ParsedSignedData,
   signers: readonly SignerReport[],
 ): SignatureProblem | null {
   if (detached !== undefined && embedded) return 'embedded-and-detached';
@@ -95,7 +95,7 @@ function findProblem(
 }
 
 /** False when the structure is broken. */
-function parse(source: SignedSource, parsed: Parsed): boolean {
+function parse(source: SignedSource, parsed: ParsedSignedData): boolean {
   const stream = new BerStream(source.cms);
   try {
     if (enterContentInfo(stream) !== OID.signedData) return false;
@@ -103,7 +103,7 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
     stream.enter(TAG.sequence);
     stream.element(SMALL_ELEMENT_BYTES_MAX); // The version is redundant.
     readContent(stream, source, parsed);
-    readSets(stream, parsed);
+    readCertificatesAndSigners(stream, parsed);
     for (let depth = 0; depth < 3; depth++) stream.leave();
     return true;
   } catch (error) {
@@ -115,13 +115,13 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
 }
 
 /** The digest algorithms, and the EncapsulatedContentInfo (RFC 5652 §5.2), which is hashed with each of them. */
-function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): void {
+function readContent(stream: BerStream, source: SignedSource, parsed: ParsedSignedData): void {
   for (const { oid } of readAlgorithms(stream.element(SMALL_ELEMENT_BYTES_MAX), DIGEST_ALGORITHMS_MAX)) {
     const digest = digestByOid(oid);
     if (digest !== null && digest.strength !== 'forbidden') parsed.digests.set(oid, createHash(digest.hash));
   }
   stream.enter(TAG.sequence);
-  parsed.contentType = readType(stream);
+  parsed.contentType = readContentTypeOid(stream);
   if (stream.peek !== null) {
     stream.enter(contextTag(0, true));
     for (const chunk of stream.octets()) {
@@ -134,7 +134,7 @@ function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): v
   stream.leave();
 }
 
-function readSets(stream: BerStream, parsed: Parsed): void {
+function readCertificatesAndSigners(stream: BerStream, parsed: ParsedSignedData): void {
   let budget = CERTIFICATE_SET_BYTES_MAX;
   const read = (tag: number, target: Uint8Array[], max: number) => {
     if (stream.peek !== tag) return;
@@ -158,7 +158,7 @@ function readSets(stream: BerStream, parsed: Parsed): void {
   stream.leave();
 }
 
-function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
+function verifySigners(source: SignedSource, parsed: ParsedSignedData): SignerReport[] {
   const { signerInfos, digests, contentType } = parsed;
   if (source.detached !== undefined && signerInfos.length === 1) {
     hashDetached(source.detached, digests, (signerInfos[0] as SignerInfo).digestAlgorithm.oid);

@@ -26,8 +26,8 @@ import { contextTag } from '#node/formats/crypto/asn1/tags.ts';
 import { withPadding } from '#node/formats/crypto/rsa-padding.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
-import { sendAgreement } from './key-agreement.ts';
-import { keyEncapsulation } from './key-encapsulation.ts';
+import { createSendAgreement } from './key-agreement.ts';
+import { encodeKemRecipientInfo } from './key-encapsulation.ts';
 import { curveHash, keyStrength } from './key-strength.ts';
 import { oaepHashName, type SendTransport, transportIdentifier } from './key-transport.ts';
 
@@ -45,21 +45,21 @@ export class RecipientKeyError extends Error {
 }
 
 /** Throws RecipientKeyError if the key cannot encrypt or is too short. */
-export function recipientInfo(recipient: EnvelopeRecipient, contentKey: Uint8Array): Der {
+export function encodeRecipientInfo(recipient: EnvelopeRecipient, contentKey: Uint8Array): Der {
   const key = recipient.certificate.publicKey;
   switch (key?.asymmetricKeyType) {
     case 'rsa':
       if (keyStrength(key).strength === 'forbidden') {
         throw new RecipientKeyError(`no encryption to a key of ${keyStrength(key).text}`);
       }
-      return keyTransport(recipient, key, contentKey);
+      return encodeKeyTransport(recipient, key, contentKey);
     case 'ec':
     case 'x25519':
-      return keyAgreement(recipient, key, contentKey);
+      return encodeKeyAgreement(recipient, key, contentKey);
     case 'ml-kem-512':
     case 'ml-kem-768':
     case 'ml-kem-1024':
-      return keyEncapsulation(recipientIdentifier(recipient), key, contentKey);
+      return encodeKemRecipientInfo(recipientIdentifier(recipient), key, contentKey);
     default:
       throw new RecipientKeyError(`no encryption to a key of type ${key?.asymmetricKeyType ?? 'unknown'}`);
   }
@@ -76,7 +76,7 @@ function recipientIdentifier(recipient: EnvelopeRecipient): DerNode {
 }
 
 /** RFC 5652 §6.2.1: version 0 with issuer and serial number, 2 with a key identifier. */
-function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
+function encodeKeyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
   const hash = oaepHashName(recipient.transport);
   const encrypted =
     hash === null
@@ -91,10 +91,10 @@ function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
 }
 
 /** RFC 5652 §6.2.2, RFC 5753 §3.1.1, RFC 8418 §3.1: an ephemeral key for each recipient; [1] IMPLICIT. */
-function keyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
+function encodeKeyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
   const ephemeral = generateEphemeralKey(key);
   const kind = key.asymmetricKeyType === 'x25519' ? 'x25519' : curveHash(key);
-  const agreement = sendAgreement(kind, contentKey.length);
+  const agreement = createSendAgreement(kind, contentKey.length);
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
   const keyId = subjectKeyIdIfUsed(recipient);
   const name =

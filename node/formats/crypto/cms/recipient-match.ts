@@ -19,7 +19,7 @@ import {
 } from './issuer-and-serial.ts';
 import { readAgreement } from './key-agreement.ts';
 import { readEncapsulation } from './key-encapsulation.ts';
-import { readTransport, transportText } from './key-transport.ts';
+import { formatTransport, readTransport } from './key-transport.ts';
 
 /** A key of the envelope recipient. No other user's key may decrypt the message. */
 export interface DecryptionKey {
@@ -74,11 +74,11 @@ function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | n
   const transport = readTransport(readAlgorithm(fields));
   const ciphertext = fields.octets();
   fields.finish();
-  if (transport === null) return unsupported(key);
+  if (transport === null) return unsupportedMatch(key);
   const { keyId } = key;
   return {
     key,
-    text: transportText(transport),
+    text: formatTransport(transport),
     contentKey: (port, lengthBytes) =>
       unwrapOrRandom(() => port.unwrapRsa({ keyId, transport, ciphertext, lengthBytes }), lengthBytes),
   };
@@ -91,7 +91,7 @@ function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch
   const key = findKey(info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
   if (key === null) return null;
   const { ciphertext, unwrap, text } = info;
-  if (unwrap === null) return unsupported(key);
+  if (unwrap === null) return unsupportedMatch(key);
   const { keyId } = key;
   return {
     key,
@@ -101,7 +101,7 @@ function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch
   };
 }
 
-const unsupported = (key: DecryptionKey): RecipientMatch => ({
+const unsupportedMatch = (key: DecryptionKey): RecipientMatch => ({
   key,
   text: null,
   contentKey: async (_, keyBytes) => randomBytes(keyBytes),
@@ -123,7 +123,7 @@ export function isDiffieHellman(raw: Uint8Array): boolean {
 function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   fields.number();
   const originator = fields.next().children().next(); // [0] EXPLICIT
-  const userKeying = fields.optionalContext(1)?.children().octets() ?? null;
+  const userKeyingMaterial = fields.optionalContext(1)?.children().octets() ?? null;
   const algorithm = readAlgorithm(fields);
   const recipients = fields.sequence();
   fields.finish();
@@ -131,7 +131,7 @@ function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | n
     const recipient = recipients.sequence();
     const key = findKey(readRecipientName(recipient.next()), ['ec', 'x25519']);
     const wrapped = recipient.octets();
-    if (key !== null) return toAgreementMatch({ key, originator, userKeying, algorithm, wrapped });
+    if (key !== null) return toAgreementMatch({ key, originator, userKeyingMaterial, algorithm, wrapped });
   }
   return null;
 }
@@ -145,15 +145,21 @@ function readRecipientName(element: BerElement): CertificateIdentifier {
 interface Agreement {
   readonly key: DecryptionKey;
   readonly originator: BerElement;
-  readonly userKeying: Uint8Array | null;
+  readonly userKeyingMaterial: Uint8Array | null;
   readonly algorithm: AlgorithmIdentifier;
   readonly wrapped: Uint8Array;
 }
 
-function toAgreementMatch({ key, originator, userKeying, algorithm, wrapped }: Agreement): RecipientMatch {
+function toAgreementMatch({
+  key,
+  originator,
+  userKeyingMaterial,
+  algorithm,
+  wrapped,
+}: Agreement): RecipientMatch {
   const scheme = readAgreement(algorithm);
   // A static originator key ([0], or a sequence) would need the sender's certificate. No real client uses one.
-  if (scheme === null || !originator.isContext(1)) return unsupported(key);
+  if (scheme === null || !originator.isContext(1)) return unsupportedMatch(key);
   const fields = originator.children();
   fields.next(TAG.sequence); // RFC 5753 §3.1.1: often without the curve; it must be ours anyway.
   const point = fields.bits().bytes;
@@ -165,7 +171,7 @@ function toAgreementMatch({ key, originator, userKeying, algorithm, wrapped }: A
     contentKey: (port, lengthBytes) =>
       unwrapOrRandom(async () => {
         const secret = await port.deriveSharedSecret({ keyId: key.keyId, peerPublicKey });
-        return scheme.unwrap(secret, wrapped, userKeying);
+        return scheme.unwrap(secret, wrapped, userKeyingMaterial);
       }, lengthBytes),
   };
 }

@@ -7,8 +7,8 @@ import {
 } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
-import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
-import { POST_QUANTUM } from './capabilities.ts';
+import { findOidName, OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { POST_QUANTUM_OIDS } from './capabilities.ts';
 import { transportForCapability } from './choose-algorithms.ts';
 import { findExtensionCipher, findExtensionProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
@@ -32,7 +32,7 @@ export const PROFILE_CAPABILITIES: Readonly<Record<BuiltInProfile, readonly Algo
   'energy-market': rsaProfile(OID.aes128Gcm),
   'energy-market-cbc': rsaProfile(OID.aes256Cbc),
   // In addition to what the partner announced (domain/pki/partners/partner.ts).
-  'post-quantum': toCapabilities(...POST_QUANTUM.map((type) => algorithm(type, 'absent'))),
+  'post-quantum': toCapabilities(...POST_QUANTUM_OIDS.map((type) => algorithm(type, 'absent'))),
 };
 
 /** Returns null for an unknown profile. */
@@ -43,23 +43,23 @@ export function findProfileCapabilities(name: ProfileName): readonly AlgorithmId
 
 /** Looks up a built-in capability by display name or object identifier. */
 export function findKnownCapability(nameOrOid: string): AlgorithmIdentifier | null {
-  const ciphers = [...CIPHERS.keys()].flatMap((oid) => toCapabilities(algorithm(oid, 'absent')));
+  const ciphers = [...CAPABILITY_NAMES.keys()].flatMap((oid) => toCapabilities(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
   const known = [...toCapabilities(...oaep), ...ciphers];
-  return known.find((item) => [item.oid, capabilityText(item)].includes(nameOrOid)) ?? null;
+  return known.find((item) => [item.oid, formatCapability(item)].includes(nameOrOid)) ?? null;
 }
 
 /** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`, or the object identifier if it has no known name. */
-export function capabilityText(capability: AlgorithmIdentifier): string {
+export function formatCapability(capability: AlgorithmIdentifier): string {
   const { oid } = capability;
   if (oid === OID.rsaOaep) {
     const transport = transportForCapability(capability);
     return transport === null ? 'RSA-OAEP' : `RSA-OAEP with SHA-${transport.replace('rsa-oaep-sha', '')}`;
   }
-  return CIPHERS.get(oid) ?? findExtensionCipher(oid)?.name ?? oidName(oid) ?? oid;
+  return CAPABILITY_NAMES.get(oid) ?? findExtensionCipher(oid)?.name ?? findOidName(oid) ?? oid;
 }
 
-const CIPHERS = new Map<string, string>([
+const CAPABILITY_NAMES = new Map<string, string>([
   [OID.aes256Gcm, 'AES-256-GCM'],
   [OID.aes192Gcm, 'AES-192-GCM'],
   [OID.aes128Gcm, 'AES-128-GCM'],

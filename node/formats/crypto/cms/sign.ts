@@ -27,25 +27,25 @@ import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme, Signer } from '../key-operations/port.ts';
-import { announcedCapabilities } from './capabilities.ts';
+import { encodeAnnouncedCapabilities } from './capabilities.ts';
 import type { Content } from './content.ts';
 import { digestByName, PURE_SCHEME_DIGEST } from './digest-algorithm.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';
 
 const attribute = (type: string, value: Der): Buffer => encodeDer(sequence(oid(type), set(value)));
 
-const DATA_TYPE = attribute(OID.contentType, oid(OID.data));
+const DATA_CONTENT_TYPE_ATTRIBUTE = attribute(OID.contentType, oid(OID.data));
 /** Built at the first signature, after extensions have been loaded. */
 let capabilities: Buffer | null = null;
 function capabilitiesAttribute(): Buffer {
-  capabilities ??= attribute(OID.smimeCapabilities, announcedCapabilities());
+  capabilities ??= attribute(OID.smimeCapabilities, encodeAnnouncedCapabilities());
   return capabilities;
 }
 
 /** The signed attributes (RFC 5652 §11, RFC 8551 §2.5) as they are signed: DER, SET OF. */
 function signedAttributes(request: SignRequest, contentType: string, messageDigest: Uint8Array): Buffer {
   const attributes = [
-    contentType === OID.data ? DATA_TYPE : attribute(OID.contentType, oid(contentType)),
+    contentType === OID.data ? DATA_CONTENT_TYPE_ATTRIBUTE : attribute(OID.contentType, oid(contentType)),
     attribute(OID.messageDigest, octetString(messageDigest)),
     attribute(OID.signingTime, time(request.signingTimeMs)),
     ...(request.attributes ?? [
@@ -120,7 +120,7 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
   const encap = encodeDerHeader(TAG.sequence, encapBytes);
   const before = [...versionAndDigests(request).map(encodeDer), encap, type, eContentExplicit, eContent];
   const after = [certificateSet(request), signerInfos];
-  const bodyBytes = sum(before) + content.sizeBytes + sum(after);
+  const bodyBytes = totalSize(before) + content.sizeBytes + totalSize(after);
   const body = encodeDerHeader(TAG.sequence, bodyBytes);
   const bodyExplicit = encodeDerHeader(contextTag(0, true), body.length + bodyBytes);
   const outerType = encodeDer(oid(OID.signedData));
@@ -140,7 +140,7 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
   };
 }
 
-const sum = (parts: readonly Der[]): number => parts.reduce((total, part) => total + sizeOf(part), 0);
+const totalSize = (parts: readonly Der[]): number => parts.reduce((total, part) => total + sizeOf(part), 0);
 
 function digestHashName(scheme: SignatureScheme): HashName {
   return 'hash' in scheme ? scheme.hash : PURE_SCHEME_DIGEST;

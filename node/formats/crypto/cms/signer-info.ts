@@ -69,7 +69,7 @@ function readTimeStamps(unsigned: BerElement): Uint8Array[] {
 }
 
 function readSignedAttributes(element: BerElement): SignedAttributes {
-  const values = attributeValues(element);
+  const values = readAttributeValues(element);
   const contentType = values.get(OID.contentType);
   const messageDigest = values.get(OID.messageDigest);
   // RFC 5652 §5.3: both must be there, with one value each (§11.1, §11.2).
@@ -95,7 +95,7 @@ function readSignedAttributes(element: BerElement): SignedAttributes {
  * The single value of each attribute. A duplicate attribute is an error; one with several values is ignored unless it
  * must be single-valued.
  */
-export function attributeValues(element: BerElement): Map<string, BerElement> {
+export function readAttributeValues(element: BerElement): Map<string, BerElement> {
   const found = new Map<string, BerElement>();
   const attributes = element.children();
   for (let count = 0; !attributes.atEnd; count++) {

@@ -38,10 +38,10 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
     if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
     return toCmsSignature(`DSA with ${digestByName(hash).text}`, hash, verifyDsa(hash));
   }
-  const scheme = bareScheme(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
+  const scheme = inferSchemeFromDigest(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
   if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
   if (scheme === null) return { text: oid, strength: 'unsupported', verify: neverValid };
-  const text = schemeText(scheme);
+  const text = formatScheme(scheme);
   const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
   return 'hash' in scheme
@@ -50,13 +50,13 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
 }
 
 /** For identifiers that name only the key type, the hash comes from the digest algorithm. */
-function bareScheme(oid: string, { hash }: DigestAlgorithm): SignatureScheme | 'forbidden' | null {
+function inferSchemeFromDigest(oid: string, { hash }: DigestAlgorithm): SignatureScheme | 'forbidden' | null {
   if (oid !== OID.rsaEncryption && oid !== OID.ecPublicKey) return null;
   if (hash === 'md5') return 'forbidden';
   return { scheme: oid === OID.rsaEncryption ? 'rsa-pkcs1' : 'ecdsa', hash };
 }
 
-function schemeText(scheme: SignatureScheme): string {
+function formatScheme(scheme: SignatureScheme): string {
   if (scheme.scheme === 'ed25519') return 'Ed25519';
   if (scheme.scheme === 'ml-dsa') return `ML-DSA-${scheme.set}`;
   const name = { 'rsa-pkcs1': 'RSA', 'rsa-pss': 'RSA-PSS', ecdsa: 'ECDSA' }[scheme.scheme];
@@ -161,11 +161,13 @@ function findProblem(
   const signature = readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   if (!signature.verify(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
   if (!bindsCertificate(signer.signed, certificate)) return 'signer-certificate-missing';
-  return HASH_INDEXES.some((index) => algorithms[index]?.strength === 'weak') ? 'weak-algorithm' : null;
+  return HASH_ALGORITHM_INDEXES.some((index) => algorithms[index]?.strength === 'weak')
+    ? 'weak-algorithm'
+    : null;
 }
 
-/** The indexes of the digest and the signature hash. A weak one invalidates the signature, whereas a short key is only reported. */
-const HASH_INDEXES = [0, 1] as const;
+/** The positions of the digest and the signature in `algorithms`. A weak one invalidates the signature, whereas a short key is only reported. */
+const HASH_ALGORITHM_INDEXES = [0, 1] as const;
 
 /** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */
 function bindsCertificate({ boundCertificate }: SignedAttributes, certificate: X509Certificate): boolean {

@@ -122,13 +122,13 @@ export function* decryptAead(body: ChunkReader, bodyBytes: number, sessionKey: K
   const context = deriveContext(head, body.fill(Buffer.alloc(SALT_BYTES)), sessionKey);
   let index = 0;
   const open = (sealed: Uint8Array, info: Buffer): Buffer[] => {
-    const split = sealed.length - TAG_BYTES;
-    if (split < 0) throw malformed();
+    const tagOffset = sealed.length - TAG_BYTES;
+    if (tagOffset < 0) throw malformed();
     const nonce = context.nonce(index++);
     const decryptor = createDecipheriv(context.cipher as 'aes-256-ocb', context.key, nonce, CIPHER_OPTIONS);
-    decryptor.setAAD(info, { plaintextLength: split }).setAuthTag(sealed.subarray(split));
+    decryptor.setAAD(info, { plaintextLength: tagOffset }).setAuthTag(sealed.subarray(tagOffset));
     try {
-      return [decryptor.update(sealed.subarray(0, split)), decryptor.final()];
+      return [decryptor.update(sealed.subarray(0, tagOffset)), decryptor.final()];
     } catch {
       throw malformed();
     }

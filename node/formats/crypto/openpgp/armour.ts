@@ -18,7 +18,7 @@ interface ArmouredBlock {
   readonly end: number;
 }
 
-const BASE64_LINE = 64;
+const BASE64_LINE_CHARS = 64;
 const BLOCKS_MAX = 10_000; // Allows for a bulk import. The operator must split larger files.
 const BEGIN = /^-----BEGIN PGP ([A-Z ,/0-9]{1,40})-----[ \t]*\r?$/gm;
 
@@ -31,16 +31,16 @@ export function isArmoured(bytes: Uint8Array): boolean {
 
 /** Returns all blocks in order. Throws `malformed` for an unterminated block. */
 export function readArmour(text: Uint8Array): ArmouredBlock[] {
-  const latin = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1'); // Latin-1 preserves byte offsets.
+  const latin1Text = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1'); // Latin-1 preserves byte offsets.
   const blocks: ArmouredBlock[] = [];
   BEGIN.lastIndex = 0;
-  for (let begin = BEGIN.exec(latin); begin; begin = BEGIN.exec(latin)) {
+  for (let begin = BEGIN.exec(latin1Text); begin; begin = BEGIN.exec(latin1Text)) {
     if (blocks.length >= BLOCKS_MAX) throw new OpenPgpError('too-large', 'too many armoured blocks');
     const type = begin[1] as string;
     const endLine = `-----END PGP ${type}-----`;
-    const endOffset = latin.indexOf(endLine, BEGIN.lastIndex);
+    const endOffset = latin1Text.indexOf(endLine, BEGIN.lastIndex);
     if (endOffset < 0) throw new OpenPgpError('malformed', `armour of ${type} does not end`);
-    const body = latin.slice(BEGIN.lastIndex, endOffset);
+    const body = latin1Text.slice(BEGIN.lastIndex, endOffset);
     blocks.push({ type, binary: decodeBody(body), start: begin.index, end: endOffset + endLine.length });
     BEGIN.lastIndex = endOffset + endLine.length;
   }
@@ -57,8 +57,8 @@ function decodeBody(body: string): Buffer {
 export function writeArmour(type: ArmourType, binary: Uint8Array, checksum: boolean): Buffer {
   const base64 = Buffer.from(binary.buffer, binary.byteOffset, binary.length).toString('base64');
   const lines: string[] = [`-----BEGIN PGP ${type}-----`, ''];
-  for (let offset = 0; offset < base64.length; offset += BASE64_LINE)
-    lines.push(base64.slice(offset, offset + BASE64_LINE));
+  for (let offset = 0; offset < base64.length; offset += BASE64_LINE_CHARS)
+    lines.push(base64.slice(offset, offset + BASE64_LINE_CHARS));
   if (checksum) lines.push(checksumLine(crc24(CRC_START, binary)));
   lines.push(`-----END PGP ${type}-----`, '');
   return Buffer.from(lines.join('\r\n'), 'latin1');

@@ -29,45 +29,45 @@ const PENDING_CHARS_MAX = 4096;
 
 /** Yields the same octets as `dearmour`, in chunks that the caller may keep. Throws `IrregularArmourError` or `too-large`. */
 export function* dearmourChunks(message: Iterable<Uint8Array>): Generator<Uint8Array> {
-  const runs = limitSize(splitIntoBlocks(message));
+  const blocks = limitSize(splitIntoBlocks(message));
   let start = Buffer.alloc(0);
   while (start.length < SNIFFED_BYTES) {
-    const next = runs.next();
+    const next = blocks.next();
     if (next.done) break;
     start = Buffer.concat([start, next.value]);
   }
   if (!isArmoured(start)) {
     yield start;
-    for (const run of runs) yield Buffer.from(run);
+    for (const block of blocks) yield Buffer.from(block);
     return;
   }
   const head = HEAD.exec(start.toString('latin1', 0, SNIFFED_BYTES))?.[0];
   if (head === undefined || head.includes('-----END')) throw new IrregularArmourError();
   let pending = '';
   let isTail = false;
-  for (const part of [[start.subarray(head.length)], runs]) {
-    for (const run of part) {
+  for (const part of [[start.subarray(head.length)], blocks]) {
+    for (const block of part) {
       // The tail begins with the line that has the padding, the checksum or the END mark.
-      const marks = [run.indexOf('='), run.indexOf('-')].filter((index) => index >= 0);
-      const end = isTail ? 0 : run.subarray(0, Math.min(...marks)).lastIndexOf(0x0a) + 1;
-      isTail ||= marks.length > 0;
+      const tailMarkOffsets = [block.indexOf('='), block.indexOf('-')].filter((index) => index >= 0);
+      const end = isTail ? 0 : block.subarray(0, Math.min(...tailMarkOffsets)).lastIndexOf(0x0a) + 1;
+      isTail ||= tailMarkOffsets.length > 0;
       if (end > 0) {
-        yield decodeBase64Lines(pending + run.toString('latin1', 0, end));
+        yield decodeBase64Lines(pending + block.toString('latin1', 0, end));
         pending = '';
       }
-      pending += run.toString('latin1', end);
+      pending += block.toString('latin1', end);
       if (pending.length > PENDING_CHARS_MAX) throw new IrregularArmourError();
     }
   }
   yield decodeTail(pending);
 }
 
-function* limitSize(runs: Iterable<Buffer>): Generator<Buffer, void> {
+function* limitSize(blocks: Iterable<Buffer>): Generator<Buffer, void> {
   let sizeBytes = 0;
-  for (const run of runs) {
-    sizeBytes += run.length;
+  for (const block of blocks) {
+    sizeBytes += block.length;
     checkSize(sizeBytes);
-    yield run;
+    yield block;
   }
 }
 

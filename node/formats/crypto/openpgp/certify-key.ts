@@ -36,26 +36,27 @@ export async function certifyKey(
   const key = await parseKeyCached(publicKey);
   // The key may have just been created on a clock that is ahead, and a certification must not predate it.
   const chosen = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
-  const valid = new Set<string>();
+  const validUserIds = new Set<string>();
   const date = validationTime(chosen.atMs);
   for (const user of key.users) {
     const text = user.userID?.userID;
-    if (text !== undefined && (await user.verify(date, LENIENT_CONFIG).catch(() => null))) valid.add(text);
+    if (text !== undefined && (await user.verify(date, LENIENT_CONFIG).catch(() => null)))
+      validUserIds.add(text);
   }
   const parts = splitKeyParts(publicKey);
   const [primary] = parts;
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
-  const ourId = chosen.packet.getKeyID().toHex();
+  const issuerKeyId = chosen.packet.getKeyID().toHex();
   const certified: KeyPart[] = [];
   for (const part of parts) {
     if (part.tag !== TAG.userId) {
       certified.push(part);
       continue;
     }
-    const others = part.signatures.filter((item) => !isIssuedBy(item, ourId));
-    const isValid = valid.has(Buffer.from(part.body).toString('utf8'));
+    const otherSignatures = part.signatures.filter((signature) => !isIssuedBy(signature, issuerKeyId));
+    const isValid = validUserIds.has(Buffer.from(part.body).toString('utf8'));
     const added = isValid ? [await createCertification(part, primary, chosen, certification)] : [];
-    certified.push({ ...part, signatures: [...others, ...added] });
+    certified.push({ ...part, signatures: [...otherSignatures, ...added] });
   }
   return joinParts(certified);
 }

@@ -42,13 +42,13 @@ export function* decryptCfb(body: ChunkReader, bodyBytes: number, key: KeyObject
   const hash = createHash('sha1');
   const digest: Buffer[] = [];
   let offset = 0;
-  for (const run of decryptRuns(body, sizeBytes, key)) {
-    const toRunOffset = (position: number): number => Math.max(0, position - offset);
-    hash.update(run.subarray(0, toRunOffset(sizeBytes - DIGEST_BYTES)));
-    if (offset + run.length > sizeBytes - DIGEST_BYTES)
-      digest.push(run.subarray(toRunOffset(sizeBytes - DIGEST_BYTES)));
-    yield run.subarray(toRunOffset(PREFIX_BYTES), toRunOffset(sizeBytes - MDC_BYTES));
-    offset += run.length;
+  for (const segment of decryptSegments(body, sizeBytes, key)) {
+    const toSegmentOffset = (position: number): number => Math.max(0, position - offset);
+    hash.update(segment.subarray(0, toSegmentOffset(sizeBytes - DIGEST_BYTES)));
+    if (offset + segment.length > sizeBytes - DIGEST_BYTES)
+      digest.push(segment.subarray(toSegmentOffset(sizeBytes - DIGEST_BYTES)));
+    yield segment.subarray(toSegmentOffset(PREFIX_BYTES), toSegmentOffset(sizeBytes - MDC_BYTES));
+    offset += segment.length;
   }
   if (!timingSafeEqual(hash.digest(), Buffer.concat(digest)))
     throw new OpenPgpError('malformed', 'modified encrypted data');
@@ -58,16 +58,16 @@ export function* decryptCfb(body: ChunkReader, bodyBytes: number, key: KeyObject
  * The key stream of CFB is the encryption of the preceding ciphertext block. OpenSSL computes it one block at a time; in
  * ECB mode it handles several at once, which is three times as fast.
  */
-function* decryptRuns(ciphertext: ChunkReader, sizeBytes: number, key: KeyObject): Generator<Buffer> {
+function* decryptSegments(ciphertext: ChunkReader, sizeBytes: number, key: KeyObject): Generator<Buffer> {
   const ecb = createCipheriv(`${aesName(key)}-ecb`, key, null).setAutoPadding(false);
   const roundUpToBlock = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
-  // The preceding block, at first the zero IV, and then the run.
+  // Holds the preceding block (initially the zero IV), followed by the current segment.
   const window = Buffer.alloc(BLOCK_BYTES + roundUpToBlock(Math.min(BLOCK_BYTES_MAX, sizeBytes)));
-  const run = window.subarray(BLOCK_BYTES);
+  const segment = window.subarray(BLOCK_BYTES);
   for (let remaining = sizeBytes; remaining > 0; remaining -= BLOCK_BYTES_MAX) {
-    const { length } = ciphertext.fill(run.subarray(0, remaining));
+    const { length } = ciphertext.fill(segment.subarray(0, remaining));
     const plain = ecb.update(window.subarray(0, roundUpToBlock(length)));
-    xorInto(asInt32Array(plain), asInt32Array(run));
+    xorInto(asInt32Array(plain), asInt32Array(segment));
     window.copyWithin(0, -BLOCK_BYTES);
     yield plain.subarray(0, length);
   }

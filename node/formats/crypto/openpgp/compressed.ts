@@ -65,12 +65,12 @@ export async function decompress(
   budget: DecompressionBudget,
   scratch: Scratch,
 ): Promise<Omit<MessagePackets, 'compressed'>> {
-  const pieces = new ChunkReader(packet.chunks());
-  const [algorithm] = pieces.fill(Buffer.alloc(Math.min(1, packet.sizeBytes)));
+  const packetReader = new ChunkReader(packet.chunks());
+  const [algorithm] = packetReader.fill(Buffer.alloc(Math.min(1, packet.sizeBytes)));
   const { uncompressed, zip, zlib } = enums.compression;
   if (algorithm !== uncompressed && algorithm !== zip && algorithm !== zlib)
     return decompressWithLibrary(concatChunks(packet.chunks()), budget).catch(rethrowAsMalformed);
-  const body = pieces.blocks(packet.sizeBytes - 1, BLOCK_BYTES);
+  const body = packetReader.blocks(packet.sizeBytes - 1, BLOCK_BYTES);
   const reader = new MessageReader(scratch);
   const limit = { maxOutputLength: Math.max(1, budget.remainingBytes) };
   let sizeBytes = 0;

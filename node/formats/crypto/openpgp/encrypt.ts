@@ -62,7 +62,9 @@ export async function encryptOpenPgpStream(
   const suite = await chooseCommonSuite(recipientKeys, date);
   const sessionKey: SessionKey = { ...suite, data: randomBytes(KEY_BYTES[suite.cipher] as number) };
   const packets = await Promise.all(
-    recipientKeys.map(({ part }, i) => wrapSessionKey(part, sessionKey, recipients[i]?.hidden ?? false)),
+    recipientKeys.map(({ encryptionKey }, i) =>
+      wrapSessionKey(encryptionKey, sessionKey, recipients[i]?.hidden ?? false),
+    ),
   );
   const key = createSecretKey(sessionKey.data);
   sessionKey.data.fill(0);
@@ -91,22 +93,22 @@ interface Suite extends Omit<SessionKey, 'data'> {
 
 interface EncryptionKeyChoice {
   readonly key: Key;
-  readonly part: Key | Subkey;
+  readonly encryptionKey: Key | Subkey;
   readonly algorithm: string;
   /** The suite for a message to this recipient alone. */
   readonly suite: Suite;
 }
 
-const encryptionKeyAt = cachedPerMinute(async (key, date): Promise<EncryptionKeyChoice> => {
-  const part = await key.getEncryptionKey(undefined, date);
-  const algorithm = publicKeyName(part.getAlgorithmInfo()).name;
-  return { key, part, algorithm, suite: await negotiateSuite([key], date) };
+const getEncryptionKeyChoice = cachedPerMinute(async (key, date): Promise<EncryptionKeyChoice> => {
+  const encryptionKey = await key.getEncryptionKey(undefined, date);
+  const algorithm = publicKeyName(encryptionKey.getAlgorithmInfo()).name;
+  return { key, encryptionKey, algorithm, suite: await negotiateSuite([key], date) };
 });
 
 async function chooseEncryptionKey(publicKey: Uint8Array, date: Date): Promise<EncryptionKeyChoice> {
   const key = await parseKeyCached(publicKey);
   try {
-    return await encryptionKeyAt(key, date);
+    return await getEncryptionKeyChoice(key, date);
   } catch (error) {
     throw unusableKeyError(key, error);
   }
@@ -118,11 +120,11 @@ const unusableKeyError = (key: Key | Subkey, error: unknown): OpenPgpError =>
 /** A suite that all recipients support. */
 async function chooseCommonSuite(recipientKeys: readonly EncryptionKeyChoice[], date: Date): Promise<Suite> {
   const [first] = recipientKeys as readonly [EncryptionKeyChoice];
-  const isSame = recipientKeys.every(
+  const haveSameSuite = recipientKeys.every(
     ({ suite }) => suite.cipher === first.suite.cipher && suite.aead === first.suite.aead,
   );
   const keys = recipientKeys.map(({ key }) => key);
-  return isSame ? first.suite : negotiateSuite(keys, date);
+  return haveSameSuite ? first.suite : negotiateSuite(keys, date);
 }
 
 async function negotiateSuite(encryptionKeys: Key[], date: Date): Promise<Suite> {
@@ -132,11 +134,15 @@ async function negotiateSuite(encryptionKeys: Key[], date: Date): Promise<Suite>
   return { name: algorithm, cipher, aead };
 }
 
-async function wrapSessionKey(part: Key | Subkey, sessionKey: SessionKey, hidden: boolean): Promise<Buffer> {
+async function wrapSessionKey(
+  encryptionKey: Key | Subkey,
+  sessionKey: SessionKey,
+  hidden: boolean,
+): Promise<Buffer> {
   try {
-    return await buildSessionKeyPacket(part.keyPacket, sessionKey, hidden);
+    return await buildSessionKeyPacket(encryptionKey.keyPacket, sessionKey, hidden);
   } catch (error) {
-    throw unusableKeyError(part, error);
+    throw unusableKeyError(encryptionKey, error);
   }
 }
 

@@ -59,8 +59,8 @@ function parse(message: Source): ParsedMessage {
     return fromBinary(() => dearmourChunks(toChunks(message)));
   } catch (error) {
     if (!(error instanceof IrregularArmourError)) throw error;
-    const whole = dearmour(concatChunks(toChunks(message)));
-    return fromBinary(() => [whole]);
+    const dearmoured = dearmour(concatChunks(toChunks(message)));
+    return fromBinary(() => [dearmoured]);
   }
 }
 
@@ -76,8 +76,8 @@ function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | n
       const isData = ENCRYPTED_TAGS.includes(tag);
       if (dataTag !== null || (isData && !onlySessionKeys))
         throw new OpenPgpError('malformed', 'other packets beside the encrypted ones'); // RFC 9580 §10.3
-      if (tag === TAG.pkesk && sessionKeys.push([]) > RECIPIENTS_MAX)
-        throw new OpenPgpError('too-large', 'too many recipients');
+      if (tag === TAG.pkesk) sessionKeys.push([]);
+      if (sessionKeys.length > RECIPIENTS_MAX) throw new OpenPgpError('too-large', 'too many recipients');
       if (isData) dataTag = tag;
       onlySessionKeys &&= TAGS_BEFORE_DATA.includes(tag);
     } else if (tag === TAG.pkesk) sessionKeys.at(-1)?.push(octets);

@@ -1,18 +1,18 @@
-/** Whether a key can currently sign and encrypt outgoing mail, and if not, why. */
+/** Whether a key can currently be used for one purpose (signing or encrypting), and if not, the reason. */
 import { type Config, config, type Key, type Subkey } from 'openpgp';
 import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { parseKeyCached, validationTime } from './key-cache.ts';
 
 export type KeyCapability =
-  | { readonly can: true }
+  | { readonly isUsable: true }
   /** The key expired at `atMs`. */
-  | { readonly can: false; readonly reason: 'ended'; readonly atMs: number }
+  | { readonly isUsable: false; readonly reason: 'expired'; readonly atMs: number }
   /** `algorithm` is accepted on receipt, but no longer used for sending. */
-  | { readonly can: false; readonly reason: 'weak'; readonly algorithm: string }
+  | { readonly isUsable: false; readonly reason: 'weak'; readonly algorithm: string }
   /** We do not have the private key: it is on a smartcard, or it is an offline primary key. */
-  | { readonly can: false; readonly reason: 'elsewhere' }
+  | { readonly isUsable: false; readonly reason: 'no-secret-key' }
   /** No subkey has this usage, or it was revoked. */
-  | { readonly can: false; readonly reason: 'none' };
+  | { readonly isUsable: false; readonly reason: 'none' };
 
 export interface KeyCapabilities {
   readonly sign: KeyCapability;
@@ -36,10 +36,10 @@ export async function getKeyCapabilities(publicKey: Uint8Array, atMs: number): P
   };
 }
 
-/** For one of our own keys. `secretParts` are the fingerprints whose private keys we have. */
+/** For one of our own keys. `secretFingerprints` are the fingerprints whose private keys we have. */
 export async function getOwnKeyCapabilities(
   publicKey: Uint8Array,
-  secretParts: readonly string[],
+  secretFingerprints: readonly string[],
   atMs: number,
 ): Promise<KeyCapabilities> {
   const key = await parseKeyCached(publicKey);
@@ -49,8 +49,9 @@ export async function getOwnKeyCapabilities(
     capability: KeyCapability,
     selectPart: () => Promise<KeyOrSubkey>,
   ): Promise<KeyCapability> => {
-    if (!capability.can || secretParts.includes((await selectPart()).getFingerprint())) return capability;
-    return { can: false, reason: 'elsewhere' };
+    if (!capability.isUsable || secretFingerprints.includes((await selectPart()).getFingerprint()))
+      return capability;
+    return { isUsable: false, reason: 'no-secret-key' };
   };
   return {
     sign: await requireSecret(sign, () => key.getSigningKey(undefined, date)),
@@ -65,16 +66,16 @@ async function checkCapability(
 ): Promise<KeyCapability> {
   const trySelect = (at: Date, settings: Config): Promise<KeyOrSubkey | null> =>
     select(at, settings).catch(() => null);
-  if (await trySelect(date, config)) return { can: true };
+  if (await trySelect(date, config)) return { isUsable: true };
   const weak = await trySelect(date, LENIENT_CONFIG);
   if (weak) {
-    return { can: false, reason: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
+    return { isUsable: false, reason: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
   }
   for (const expiry of expiryTimes) {
     if (await trySelect(new Date(expiry - 1000), LENIENT_CONFIG))
-      return { can: false, reason: 'ended', atMs: expiry };
+      return { isUsable: false, reason: 'expired', atMs: expiry };
   }
-  return { can: false, reason: 'none' };
+  return { isUsable: false, reason: 'none' };
 }
 
 /** The past expiry times of the key and its subkeys, latest first. */

@@ -39,7 +39,7 @@ export const joinParts = (parts: readonly KeyPart[]): Buffer =>
 
 /** Ignores packet headers and unhashed subpackets, which programs rewrite (RFC 9580 §5.2.3). */
 export function isSameSignature(a: Uint8Array, b: Uint8Array): boolean {
-  return Buffer.compare(signedPart(a), signedPart(b)) === 0;
+  return Buffer.compare(stripUnhashedArea(a), stripUnhashedArea(b)) === 0;
 }
 
 /** `packet` is a single packet including its header. */
@@ -48,13 +48,13 @@ export function packetBody(packet: Uint8Array): Uint8Array {
   return span ? packet.subarray(span.body, span.end) : packet.subarray(packet.length);
 }
 
-function signedPart(packet: Uint8Array): Buffer {
+function stripUnhashedArea(packet: Uint8Array): Buffer {
   const body = Buffer.from(packetBody(packet));
   const lengthBytes = body[0] === 6 ? 4 : 2;
-  const unhashedAt = 4 + lengthBytes + (body.length > 8 ? body.readUIntBE(4, lengthBytes) : 0);
-  if (body[0] === 3 || unhashedAt + lengthBytes > body.length) return body;
-  const restAt = unhashedAt + lengthBytes + body.readUIntBE(unhashedAt, lengthBytes);
-  return Buffer.concat([body.subarray(0, unhashedAt), body.subarray(restAt)]);
+  const unhashedOffset = 4 + lengthBytes + (body.length > 8 ? body.readUIntBE(4, lengthBytes) : 0);
+  if (body[0] === 3 || unhashedOffset + lengthBytes > body.length) return body;
+  const restOffset = unhashedOffset + lengthBytes + body.readUIntBE(unhashedOffset, lengthBytes);
+  return Buffer.concat([body.subarray(0, unhashedOffset), body.subarray(restOffset)]);
 }
 
 const { signature: SIGNATURE_TYPE } = enums;
@@ -65,18 +65,21 @@ const CERTIFICATIONS = [
   SIGNATURE_TYPE.certPositive,
 ];
 
-/** The self-signature types of each part (RFC 9580 §5.2.1). `binds` are those that bind the part to the key. */
+/** The self-signature types of each part (RFC 9580 §5.2.1). Bindings tie the part to the key. */
 const SELF_SIGNATURE_TYPES: Readonly<
-  Record<number, { readonly binds: readonly number[]; readonly others: readonly number[] }>
+  Record<number, { readonly bindings: readonly number[]; readonly revocations: readonly number[] }>
 > = {
-  [TAG.publicKey]: { binds: [SIGNATURE_TYPE.key], others: [SIGNATURE_TYPE.keyRevocation] },
-  [TAG.userId]: { binds: CERTIFICATIONS, others: [SIGNATURE_TYPE.certRevocation] },
-  [TAG.publicSubkey]: { binds: [SIGNATURE_TYPE.subkeyBinding], others: [SIGNATURE_TYPE.subkeyRevocation] },
+  [TAG.publicKey]: { bindings: [SIGNATURE_TYPE.key], revocations: [SIGNATURE_TYPE.keyRevocation] },
+  [TAG.userId]: { bindings: CERTIFICATIONS, revocations: [SIGNATURE_TYPE.certRevocation] },
+  [TAG.publicSubkey]: {
+    bindings: [SIGNATURE_TYPE.subkeyBinding],
+    revocations: [SIGNATURE_TYPE.subkeyRevocation],
+  },
 };
 
 export interface SelfSignature {
   /** False for a revocation. */
-  readonly binds: boolean;
+  readonly isBinding: boolean;
   readonly createdAtMs: number;
 }
 
@@ -87,16 +90,16 @@ export async function verifySelfSignature(
   octets: Uint8Array,
   date: Date,
 ): Promise<SelfSignature | null> {
-  const kinds = SELF_SIGNATURE_TYPES[part.tag];
-  if (!kinds) return null;
+  const types = SELF_SIGNATURE_TYPES[part.tag];
+  if (!types) return null;
   try {
     const signature = await parseSinglePacket(octets, SignaturePacket);
     const kind = signature.signatureType as enums.signature;
-    const binds = kinds.binds.includes(kind);
-    if (!binds && !kinds.others.includes(kind)) return null;
+    const isBinding = types.bindings.includes(kind);
+    if (!isBinding && !types.revocations.includes(kind)) return null;
     const signed = { key: keyPacket, ...(await signedComponent(part)) };
     await signature.verify(keyPacket, kind, signed, date, false, LENIENT_CONFIG);
-    return { binds, createdAtMs: signature.created?.getTime() ?? 0 };
+    return { isBinding, createdAtMs: signature.created?.getTime() ?? 0 };
   } catch {
     return null;
   }

@@ -39,9 +39,12 @@ export async function mergeKey(
       const selfSignature = await verifySelfSignature(key, part, signature, date);
       if (!selfSignature) continue;
       // Some programs drop a superseded signature, which an old copy must not bring back.
-      if (!selfSignature.binds || selfSignature.createdAtMs > (await latestBindingTime(key, existing, date)))
+      if (
+        !selfSignature.isBinding ||
+        selfSignature.createdAtMs > (await latestBindingTime(key, existing, date))
+      )
         accepted.push(signature);
-      isBound ||= selfSignature.binds;
+      isBound ||= selfSignature.isBinding;
     }
     if (accepted.length === 0 || !isBound) continue;
     hasChanged = true;
@@ -70,7 +73,9 @@ async function latestBindingTime(key: Key, part: KeyPart | undefined, date: Date
   );
   return Math.max(
     0,
-    ...(await Promise.all(selfSignatures)).map((verified) => (verified?.binds ? verified.createdAtMs : 0)),
+    ...(await Promise.all(selfSignatures)).map((verified) =>
+      verified?.isBinding ? verified.createdAtMs : 0,
+    ),
   );
 }
 

@@ -55,7 +55,7 @@ async function buildMinimalKey(
     let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
     for (const octets of part.signatures) {
       const selfSignature = await verifySelfSignature(key, part, octets, date);
-      if (selfSignature?.binds && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+      if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
         newest = { octets, createdAtMs: selfSignature.createdAtMs };
     }
     if (newest) bound.push({ ...part, signatures: [newest.octets] });

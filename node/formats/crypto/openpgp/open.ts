@@ -197,7 +197,7 @@ async function decryptPackets(
       parts.integrity === 'mdc' ? parseDecryptedMessage(outline) : parseInnerPackets(outline, DECRYPT_CONFIG),
     );
   } catch (error) {
-    describeMessageError(error);
+    if (!(error instanceof OpenPgpError)) throw error;
     return null;
   }
 }
@@ -290,7 +290,7 @@ async function readLiteral(
   try {
     if (compressed) inner = await decompress(outer.compressed, request.budget, createScratch());
   } catch (error) {
-    describeMessageError(error);
+    if (!(error instanceof OpenPgpError)) throw error;
     return failed('malformed inside');
   }
   const { packets, content } = inner;

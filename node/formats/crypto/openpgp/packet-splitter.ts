@@ -43,7 +43,7 @@ export class PacketSplitter {
     }
   }
 
-  /** Throws unless the input ended with a packet. */
+  /** Throws unless the input ended at a packet boundary. */
   end(): void {
     if (this.#remainingBytes > 0 && this.#remainingBytes !== Infinity)
       throw new OpenPgpError('malformed', 'packet longer than the message');
@@ -67,6 +67,7 @@ export class PacketSplitter {
       if (!DATA_TAGS.has(this.#tag)) throw new OpenPgpError('malformed', 'partial length outside of data');
       this.#remainingBytes = 2 ** (lead & 0x1f);
     } else {
+      // RFC 9580 §4.2.1: the first octet determines the size of the length field.
       const newFormatOctets = lead < 192 ? 1 : lead < 224 ? 2 : 5;
       const needed = isNewFormat ? newFormatOctets : 1 << (this.#headerOctet & 3);
       if (octets.length < needed) return;

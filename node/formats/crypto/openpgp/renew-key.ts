@@ -53,8 +53,8 @@ export async function withExtendedExpiry(
     let isRevoked = false;
     for (const octets of part.signatures) {
       const selfSignature = await verifySelfSignature(key, part, octets, validationTime(selfSigner.atMs));
-      if (selfSignature?.binds === false) isRevoked = true;
-      if (selfSignature?.binds && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+      if (selfSignature?.isBinding === false) isRevoked = true;
+      if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
         newest = { octets, createdAtMs: selfSignature.createdAtMs };
     }
     const fields = newest && !isRevoked ? parseSubpackets(packetBody(newest.octets)).hashed : [];

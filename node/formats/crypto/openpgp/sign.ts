@@ -55,7 +55,7 @@ export async function signCleartext(text: string, signer: OpenPgpSigner, atMs: n
 }
 
 const findSigningPart = cachedPerMinute(async (key, date) => ({
-  part: await key.getSigningKey(undefined, date),
+  encryptionKey: await key.getSigningKey(undefined, date),
 }));
 
 /**
@@ -66,15 +66,15 @@ export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise
   const key = await parseKeyCached(signer.publicKey);
   try {
     const signAtMs = Math.max(atMs, ...key.getKeys().map((part) => part.getCreationTime().getTime()));
-    const { part } = await findSigningPart(key, new Date(signAtMs));
-    const { keyPacket } = part;
+    const { encryptionKey } = await findSigningPart(key, new Date(signAtMs));
+    const { keyPacket } = encryptionKey;
     return { signer, packet: keyPacket, hash: selectSigningHash(keyPacket), atMs: signAtMs };
   } catch (error) {
     throw new OpenPgpError('signing-key-unusable', (error as Error).message);
   }
 }
 
-/** What surrounds the content in the packets of a message. */
+/** The packet bytes that precede and follow the content of a message. */
 export interface MessageFrame {
   readonly before: Buffer;
   readonly contentBytes: number;

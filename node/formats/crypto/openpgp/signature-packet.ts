@@ -76,8 +76,8 @@ export async function makeSignature(
   fields: readonly Uint8Array[] = [],
 ): Promise<SignatureResult> {
   const isEcdsa = key.algorithm === enums.publicKey.ecdsa;
-  const v6 = key.version === 6;
-  const salt = v6 ? randomBytes(HASHES[hash].saltBytes) : Buffer.alloc(0);
+  const isV6 = key.version === 6;
+  const salt = isV6 ? randomBytes(HASHES[hash].saltBytes) : Buffer.alloc(0);
   const fingerprint = Buffer.concat([Buffer.from([key.version]), Buffer.from(key.getFingerprint(), 'hex')]);
   const hashed = Buffer.concat([
     Buffer.from([key.version, kind, key.algorithm, HASHES[hash].id]),
@@ -94,11 +94,9 @@ export async function makeSignature(
   trailer[1] = 0xff;
   trailer.writeUInt32BE(hashed.length, 2);
   const hasher = createHash(hash).update(salt);
-  const sentBytesMax = DIGEST_SIGNING_ALGORITHMS.has(key.algorithm)
-    ? -1
-    : isEcdsa
-      ? ECDSA_BYTES_MAX
-      : PREHASH_THRESHOLD_BYTES;
+  const unhashedBytesMax = isEcdsa ? ECDSA_BYTES_MAX : PREHASH_THRESHOLD_BYTES;
+  // With -1, even empty data is hashed here.
+  const sentBytesMax = DIGEST_SIGNING_ALGORITHMS.has(key.algorithm) ? -1 : unhashedBytesMax;
   const sent: Uint8Array[] = [];
   let dataBytes = 0;
   for (const chunk of toChunks(data)) {
@@ -117,8 +115,8 @@ export async function makeSignature(
     prehashed,
   });
   const issuer = subpacket(SUBPACKET.issuerKeyId, Buffer.from(key.getKeyID().toHex(), 'hex'));
-  const unhashed = v6 ? subpacketArea(6) : subpacketArea(4, issuer);
-  const saltField = v6 ? Buffer.concat([Buffer.from([salt.length]), salt]) : salt;
+  const unhashed = isV6 ? subpacketArea(6) : subpacketArea(4, issuer);
+  const saltField = isV6 ? Buffer.concat([Buffer.from([salt.length]), salt]) : salt;
   const signature = packet(TAG.signature, hashed, unhashed, digest.subarray(0, 2), saltField, value);
   return { packet: signature, salt, dataBytes };
 }

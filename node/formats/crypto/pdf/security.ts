@@ -71,8 +71,8 @@ function createAes256Security(password: string): PdfSecurity | { refused: Securi
     algorithm: 'aes-256',
     fileId: randomBytes(16),
     entries: {
-      O: randomBytes(user.check.length),
-      U: user.check,
+      O: randomBytes(user.verifier.length),
+      U: user.verifier,
       OE: randomBytes(KEY_BYTES),
       UE: user.wrapped,
       Perms: encryptPermissions(key, PERMISSIONS),
@@ -83,12 +83,12 @@ function createAes256Security(password: string): PdfSecurity | { refused: Securi
 }
 
 /** Algorithm 8: the password verifier and the wrapped file key. */
-function wrapFileKey(fileKey: Buffer, password: Buffer): { check: Buffer; wrapped: Buffer } {
+function wrapFileKey(fileKey: Buffer, password: Buffer): { verifier: Buffer; wrapped: Buffer } {
   const salts = randomBytes(2 * SALT_BYTES);
-  const check = hashPassword(password, salts.subarray(0, SALT_BYTES));
+  const verifier = hashPassword(password, salts.subarray(0, SALT_BYTES));
   const key = createSecretKey(hashPassword(password, salts.subarray(SALT_BYTES)));
   const cipher = createCipheriv('aes-256-cbc', key, NO_IV).setAutoPadding(false);
-  return { check: Buffer.concat([check, salts]), wrapped: cipher.update(fileKey) };
+  return { verifier: Buffer.concat([verifier, salts]), wrapped: cipher.update(fileKey) };
 }
 
 /** Algorithm 2.B, for a user's password */
@@ -135,11 +135,11 @@ function createAes128Security(password: string): PdfSecurity | { refused: Securi
   const bits = Buffer.alloc(4);
   bits.writeInt32LE(PERMISSIONS);
   const fileKey = hashRounds(md5(padPassword(Buffer.from(password, 'latin1')), owner, bits, fileId));
-  const check = cipherRounds(fileKey, md5(PADDING, fileId));
+  const verifier = cipherRounds(fileKey, md5(PADDING, fileId));
   return {
     algorithm: 'aes-128',
     fileId,
-    entries: { O: owner, U: Buffer.concat([check, randomBytes(16)]), P: PERMISSIONS },
+    entries: { O: owner, U: Buffer.concat([verifier, randomBytes(16)]), P: PERMISSIONS },
     cipher: (objectNumber) =>
       createCipherWithIv('aes-128-cbc', createSecretKey(objectKey(fileKey, objectNumber))),
   };

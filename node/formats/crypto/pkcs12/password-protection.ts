@@ -63,8 +63,8 @@ export function decryptWithPassword(
   if (legacy.cipher === 'rc4') return Buffer.from(rc4(key).update(ciphertext));
   const iv = derive(KDF_PURPOSE.iv, 8);
   if (legacy.cipher === 'rc2') return decryptOrWrongPassword(() => decryptRc2(key, iv, ciphertext));
-  const threeKeys = key.length === 24 ? key : Buffer.concat([key, key.subarray(0, 8)]);
-  return decryptOrWrongPassword(() => decryptBlocks('des-ede3-cbc', threeKeys, iv, ciphertext));
+  const tripleDesKey = key.length === 24 ? key : Buffer.concat([key, key.subarray(0, 8)]);
+  return decryptOrWrongPassword(() => decryptBlocks('des-ede3-cbc', tripleDesKey, iv, ciphertext));
 }
 
 /** RFC 2268 in CBC; the effective key size is that of the key. Throws when the padding is wrong. */

@@ -20,11 +20,11 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { matchesIdentifier } from '#node/formats/crypto/cms/issuer-and-serial.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { attributeValues } from '#node/formats/crypto/cms/signer-info.ts';
+import { readAttributeValues } from '#node/formats/crypto/cms/signer-info.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { extension, usageBits } from '#node/formats/crypto/x509/certificate-content.ts';
@@ -92,7 +92,7 @@ export interface PkiRequest {
 /** Throws RecipientKeyError if the recipient's key cannot encrypt. */
 export async function writePkiMessage(request: PkiRequest): Promise<Buffer> {
   const { type, content, transaction, recipient, certificate, sign, atMs } = request;
-  const envelope = envelop(toOctets(content), {
+  const envelope = createEnvelope(toOctets(content), {
     recipients: [{ certificate: recipient, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }],
     algorithm: 'aes-128-cbc',
   });
@@ -138,7 +138,7 @@ export function readCertRep(
   // Many servers sign with SHA-1 whatever the client used. The issued certificate has a signature of its own.
   if ((report.problem !== null && report.problem !== 'weak-algorithm') || !signer.signedAttributes)
     return invalid(`has an invalid signature (${report.problem})`);
-  const values = attributeValues(readBer(signer.signedAttributes));
+  const values = readAttributeValues(readBer(signer.signedAttributes));
   const text = (type: string): string => readOrNull(() => values.get(type)?.text()) ?? '';
   const nonce = readOrNull(() => values.get(SCEP_OID.recipientNonce)?.octets());
   const isForTransaction =

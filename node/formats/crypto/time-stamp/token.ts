@@ -13,7 +13,7 @@ import { digestByOid } from '#node/formats/crypto/cms/digest-algorithm.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
-/** Real ones are a few hundred octets. */
+/** A real TSTInfo is a few hundred octets. */
 const INFO_BYTES_MAX = 64 * 1024;
 
 export interface TimeStamp {

@@ -115,7 +115,7 @@ async function issue(
   throw new X509Error('profile-violation', "the signature does not verify with the CA's key");
 }
 
-/** Positive, and of full length: the first octet lies between 0x40 and 0x7f. */
+/** The serial number is positive and of full length, because its first octet is between 0x40 and 0x7f. */
 function randomSerial(): Uint8Array {
   const serial = randomBytes(SERIAL_BYTES);
   serial[0] = (serial[0]! & 0x3f) | 0x40;

@@ -22,7 +22,7 @@ export interface VerifiedCrl {
    * Set if it was signed with a key other than the CA's, in which case it covers only certificates that name this URL.
    * A rekeyed CA may publish one CRL per key, each without the other's certificates.
    */
-  readonly onlyAt: string | null;
+  readonly restrictedToUrl: string | null;
 }
 
 /** The signer of a CRL, if that is not the certificates' issuer. The caller has checked that it is authorised. */
@@ -36,7 +36,11 @@ export function toVerifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOri
   const signer = origin?.signer ?? issuer;
   if (crl.issuer.key !== signer.subject.key || !crl.isSignedBy(signer)) return null;
   const signerKey = signer.publicKeySha256;
-  return { crl, signerKey, onlyAt: signerKey === issuer.publicKeySha256 ? null : (origin?.url ?? null) };
+  return {
+    crl,
+    signerKey,
+    restrictedToUrl: signerKey === issuer.publicKeySha256 ? null : (origin?.url ?? null),
+  };
 }
 
 export type CrlVerdict =
@@ -49,7 +53,7 @@ export function checkCrlStatus(
   nowMs: number,
 ): CrlVerdict {
   const crls = knownCrls
-    .filter(({ onlyAt }) => onlyAt === null || hasCrlUrl(certificate, onlyAt))
+    .filter(({ restrictedToUrl }) => restrictedToUrl === null || hasCrlUrl(certificate, restrictedToUrl))
     .filter(({ crl }) => crl.issuer.key === certificate.issuer.key || crl.scope.indirect);
   let covered = 0;
   let untilMs = Number.POSITIVE_INFINITY;

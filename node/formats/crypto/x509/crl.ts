@@ -28,7 +28,7 @@ import { malformed, X509Error } from './x509-error.ts';
 // collisions is rejected.
 
 const PROBES_PER_ENTRY_MAX = 32; // A half-full table needs one or two.
-const PRIME = 0x01000193;
+const FNV_PRIME = 0x01000193;
 const hashSeed = randomInt(2 ** 32);
 /** The encoding of an extension's critical flag. The same octets may also occur elsewhere by chance. */
 const CRITICAL_FLAG = Buffer.from([TAG.boolean, 1, 0xff]);
@@ -46,13 +46,13 @@ class CrlIndex {
     this.#der = der;
     let count = 0;
     let hasCritical = false;
-    let critical = findCriticalFlag(der, start);
+    let nextCriticalFlag = findCriticalFlag(der, start);
     for (let at = start; at < end; ) {
       const next = entryEnd(der, at, end);
       count += 1;
-      if (critical < next) {
+      if (nextCriticalFlag < next) {
         hasCritical = isCritical(der, at);
-        critical = hasCritical ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
+        nextCriticalFlag = hasCritical ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
       }
       at = next;
     }
@@ -100,7 +100,7 @@ function isCritical(der: Uint8Array, entry: number): boolean {
 
 function hashSerial(octets: Uint8Array, start: number, end: number): number {
   let hash = hashSeed;
-  for (let i = start; i < end; i++) hash = Math.imul(hash ^ octets[i]!, PRIME);
+  for (let i = start; i < end; i++) hash = Math.imul(hash ^ octets[i]!, FNV_PRIME);
   hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b);
   return (hash ^ (hash >>> 13)) >>> 0;
 }
@@ -325,16 +325,16 @@ function readEntry(der: Uint8Array, at: number): CrlEntry {
   entry.next(TAG.integer);
   const atMs = entry.next().time();
   let reason: RevocationReason = 'unspecified';
-  let invalid: Pick<Revocation, 'invalidFromMs'> = {};
+  let invalidity: Pick<Revocation, 'invalidFromMs'> = {};
   const extensions = entry.optional(TAG.sequence);
   for (const { type, value } of extensions ? iterateExtensions(extensions.children()) : []) {
-    if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
+    if (type === OID.invalidityDate) invalidity = { invalidFromMs: readBer(value).time() };
     if (type !== OID.reasonCode) continue;
     const code = readBer(value, TAG.enumerated).number();
     if (code === REMOVE_FROM_CRL) return { kind: 'released' };
     reason = reasonFromCode(code);
   }
-  return { kind: 'revoked', atMs, reason, ...invalid };
+  return { kind: 'revoked', atMs, reason, ...invalidity };
 }
 
 function readCrlExtensions(cursor: BerCursor | undefined): CrlExtensions {

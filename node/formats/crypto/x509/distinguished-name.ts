@@ -20,8 +20,8 @@ export interface NameAttribute {
 
 export interface DistinguishedName {
   readonly der: Uint8Array;
-  /** Relative names in order; nearly always of one attribute each. */
-  readonly relative: readonly (readonly NameAttribute[])[];
+  /** The relative distinguished names (RDNs) in order. Nearly all have a single attribute. */
+  readonly rdns: readonly (readonly NameAttribute[])[];
   /** One key per relative name; two names are equal when all keys are. */
   readonly keys: readonly string[];
   /** All keys in one, for maps. */
@@ -62,7 +62,7 @@ export function readName(element: BerElement): DistinguishedName {
       throw malformed('name has too many attributes');
   }
   const keys = rdns.map(rdnKey);
-  return { der: element.raw, relative: rdns, keys, key: keys.join(',') };
+  return { der: element.raw, rdns, keys, key: keys.join(',') };
 }
 
 /** The key of one relative name. Appending it to the parent's key after a comma gives the full name's key. */
@@ -96,7 +96,7 @@ function attributeKey({ oid: type, value }: NameAttribute): string {
 
 /** For display only, never for decisions. Most specific part first (RFC 4514 §2.1), with control characters shown as `?`. */
 export function formatDn(name: DistinguishedName): string {
-  return name.relative
+  return name.rdns
     .map((attributes) => attributes.map(formatAttribute).join('+'))
     .reverse()
     .join(', ');
@@ -108,7 +108,7 @@ function formatAttribute({ oid: type, value }: NameAttribute): string {
 }
 
 export function attributeValues(name: DistinguishedName, type: string): string[] {
-  return name.relative.flat().flatMap((attribute) => (attribute.oid === type ? [attribute.value] : []));
+  return name.rdns.flat().flatMap((attribute) => (attribute.oid === type ? [attribute.value] : []));
 }
 
 /** Writes one attribute per relative name, with the string type that RFC 5280 appendix A requires. */

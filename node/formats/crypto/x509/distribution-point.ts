@@ -42,13 +42,10 @@ export function readPointName(element: BerElement): PointName {
   const full = fields.optionalContext(0);
   if (full) {
     const names = readGeneralNames(full.children());
-    const keys = names.flatMap((generalName) =>
-      generalName.kind === 'uri'
-        ? [`uri:${generalName.value}`]
-        : generalName.kind === 'directory'
-          ? [`dn:${generalName.name.key}`]
-          : [],
-    );
+    const keys = names.flatMap((generalName) => {
+      if (generalName.kind === 'uri') return [`uri:${generalName.value}`];
+      return generalName.kind === 'directory' ? [`dn:${generalName.name.key}`] : [];
+    });
     return {
       urls: names.flatMap((generalName) => (generalName.kind === 'uri' ? [generalName.value] : [])),
       keys: () => keys,

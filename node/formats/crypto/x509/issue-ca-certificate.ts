@@ -56,7 +56,7 @@ export async function issueSubordinate(request: SubordinateRequest, sign: Signer
   );
 }
 
-/** Restricts a CA to its purpose, with a path length of zero. */
+/** Restricts a CA to its purpose, with a path length of zero. The purpose `people` means S/MIME for users. */
 export function subordinateExtensions(purpose: CaPurpose): DerNode[] {
   const usage = purpose === 'people' ? OID.emailProtection : OID.serverAuth;
   return [

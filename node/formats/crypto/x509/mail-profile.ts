@@ -79,7 +79,7 @@ const CRITICALITY: Readonly<Record<string, boolean | null>> = {
 
 function criticalityViolations(certificate: X509Certificate): string[] {
   const flags = readCriticalFlags(certificate);
-  const hasEmptySubject = certificate.subject.relative.length === 0;
+  const hasEmptySubject = certificate.subject.rdns.length === 0;
   const expected: typeof CRITICALITY = { ...CRITICALITY, [OID.subjectAltName]: hasEmptySubject };
   const known = [...flags].filter(([type]) => Object.hasOwn(expected, type));
   return collectViolations([

@@ -28,7 +28,7 @@ export function namesArePermitted(certificate: X509Certificate, constraints: Nam
 /** All of the certificate's names. The subject's emailAddress counts if there is no other email name. */
 function collectNames(certificate: X509Certificate): GeneralName[] {
   const names: GeneralName[] = [...certificate.extensions.subjectAltName];
-  if (certificate.subject.relative.length > 0) names.push({ kind: 'directory', name: certificate.subject });
+  if (certificate.subject.rdns.length > 0) names.push({ kind: 'directory', name: certificate.subject });
   if (!names.some((name) => name.kind === 'rfc822' || name.kind === 'smtp-utf8')) {
     for (const value of attributeValues(certificate.subject, OID.emailAddress)) {
       names.push({ kind: 'rfc822', value });

@@ -188,8 +188,8 @@ function allowsTimeStamps({ extensions }: X509Certificate): boolean {
   const signsOnly = [...(keyUsage ?? [])].every(
     (bit) => bit === 'digitalSignature' || bit === 'nonRepudiation',
   );
-  const [only, ...others] = extendedKeyUsage ?? [];
-  return signsOnly && extendedKeyUsageCritical && only === OID.timeStamping && others.length === 0;
+  const [purpose, ...otherPurposes] = extendedKeyUsage ?? [];
+  return signsOnly && extendedKeyUsageCritical && purpose === OID.timeStamping && otherPurposes.length === 0;
 }
 
 /** For an issuing CA, which must not be restricted to other purposes. */

@@ -64,7 +64,7 @@ const CHARACTERS_MAX: Readonly<Record<string, number>> = {
 
 export function subjectViolations(certificate: X509Certificate, kind: SubjectKind): string[] {
   const { subject } = certificate;
-  const attributes = subject.relative.flat();
+  const attributes = subject.rdns.flat();
   const addresses = certificateAddresses(certificate);
   const values = (type: string): string[] => attributeValues(subject, type);
   const [organization] = values(OID.organizationName);

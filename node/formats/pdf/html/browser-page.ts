@@ -15,7 +15,7 @@ export interface BrowserPagePorts {
   /** Receives each link's URL, or null if it has none. The browser learns only the index. */
   readonly linkUrls: (string | null)[];
   /** The URL of an image on the page, or null if it is not in the message. */
-  picture(source: string): string | null;
+  resolveImageUrl(source: string): string | null;
   /** The text in place of an image that is not shown; may be empty. */
   placeholder(source: string, alt: string): string;
 }
@@ -77,8 +77,8 @@ class PageWriter {
   #inStyle = false;
   /** The symbol font of each open element. */
   readonly #fonts: (SymbolFont | null)[] = [];
-  #elements = 0;
-  #chars = 0;
+  #elementCount = 0;
+  #charCount = 0;
   /** The open link and its text so far. */
   #link: { readonly href: string; readonly index: number; linkText: string } | null = null;
 
@@ -91,8 +91,8 @@ class PageWriter {
     if (DROPPED_TAGS.has(tag)) this.#droppedDepth += 1;
     if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED_TAGS.has(tag) || !ATTRIBUTE_NAME.test(tag))
       return;
-    this.#elements += 1;
-    if (this.#elements > ELEMENTS_MAX) {
+    this.#elementCount += 1;
+    if (this.#elementCount > ELEMENTS_MAX) {
       this.isTruncated = true;
       return;
     }
@@ -106,7 +106,7 @@ class PageWriter {
     if (index !== null) this.#link = { href: href ?? '', index, linkText: '' };
     const styledAttributes = tag === 'img' ? { ...attributes, style: pictureStyle(attributes) } : attributes;
     const safeAttributes = Object.entries(styledAttributes).flatMap(([key, value]) =>
-      this.#attribute(key, value),
+      this.#renderAttribute(key, value),
     );
     if (index !== null) safeAttributes.unshift(` href="${LINK_PREFIX}${index}"`);
     this.out.push(`<${tag}${safeAttributes.join('')}>`);
@@ -114,9 +114,9 @@ class PageWriter {
 
   text(text: string): void {
     if (this.isTruncated || this.#droppedDepth > 0) return;
-    const remaining = TEXT_CHARS_MAX - this.#chars;
-    this.#chars += text.length;
-    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
+    const remaining = TEXT_CHARS_MAX - this.#charCount;
+    this.#charCount += text.length;
+    this.isTruncated = this.#charCount > TEXT_CHARS_MAX;
     const truncated = text.slice(0, remaining).toWellFormed();
     if (this.#link !== null && this.#link.linkText.length < LINK_TEXT_CHARS_MAX)
       this.#link.linkText += truncated;
@@ -144,7 +144,7 @@ class PageWriter {
   }
 
   #imageUrl(source: string): string | null {
-    return /^\s*data:image\//i.test(source) ? source.trim() : this.#ports.picture(source.trim());
+    return /^\s*data:image\//i.test(source) ? source.trim() : this.#ports.resolveImageUrl(source.trim());
   }
 
   #writeLinkNumber(): void {
@@ -156,7 +156,7 @@ class PageWriter {
     if (number !== null) this.out.push(`<sup style="font-size:.65em;line-height:0">[${number}]</sup>`);
   }
 
-  #attribute(key: string, value: string): string[] {
+  #renderAttribute(key: string, value: string): string[] {
     if (!ATTRIBUTE_NAME.test(key)) return [];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
     if (key !== 'src' && key !== 'background') return [` ${key}="${escapeHtml(value)}"`];

@@ -54,9 +54,9 @@ export function computeStyle(
   declarationSets: readonly Declarations[],
 ): ComputedStyle {
   const style = new StyleBuilder(parent, element.tag);
-  style.tag(element.tag);
-  style.attributes(element.attributes, element.tag);
-  for (const declarations of declarationSets) style.declare(declarations);
+  style.applyTag(element.tag);
+  style.applyAttributes(element.attributes, element.tag);
+  for (const declarations of declarationSets) style.applyDeclarations(declarations);
   return style.build();
 }
 
@@ -73,7 +73,7 @@ class StyleBuilder {
     this.#parentSize = parent.text.sizePt;
   }
 
-  tag(tag: string): void {
+  applyTag(tag: string): void {
     const text = this.#text;
     const heading = HEADINGS.get(tag);
     if (heading !== undefined) {
@@ -101,7 +101,7 @@ class StyleBuilder {
     if (tag === 'ul') this.#style.marker = 'disc';
   }
 
-  attributes(attributes: Readonly<Record<string, string>>, tag: string): void {
+  applyAttributes(attributes: Readonly<Record<string, string>>, tag: string): void {
     const { align, bgcolor, width, dir, valign, color, size, face, hidden, href, type } = attributes;
     if (align !== undefined) this.#setAlign(align, tag);
     if (bgcolor !== undefined) this.#setBackground(bgcolor);
@@ -125,10 +125,10 @@ class StyleBuilder {
       this.#style.marker = LIST_TYPES.get(type) ?? type;
   }
 
-  declare(declarations: Declarations): void {
+  applyDeclarations(declarations: Declarations): void {
     // Border styles come first, since width and colour apply only to an existing border.
-    for (const [key, value] of declarations) if (BORDER_STYLE.test(key)) this.#declare(key, value);
-    for (const [key, value] of declarations) if (!BORDER_STYLE.test(key)) this.#declare(key, value);
+    for (const [key, value] of declarations) if (BORDER_STYLE.test(key)) this.#applyDeclaration(key, value);
+    for (const [key, value] of declarations) if (!BORDER_STYLE.test(key)) this.#applyDeclaration(key, value);
   }
 
   build(): ComputedStyle {
@@ -138,7 +138,7 @@ class StyleBuilder {
     return { ...this.#style, text };
   }
 
-  #declare(key: string, value: string): void {
+  #applyDeclaration(key: string, value: string): void {
     const style = this.#style;
     const text = this.#text;
     const keyword = value.toLowerCase();
@@ -197,7 +197,7 @@ class StyleBuilder {
         style.marker = keyword.split(/\s+/).find((part) => MARKERS.has(part)) ?? style.marker;
         return;
       default:
-        declareBox(style, text, key, value);
+        applyBoxDeclaration(style, text, key, value);
     }
   }
 
@@ -301,7 +301,12 @@ const SPACE_MAX = 48;
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** Applies box properties (`width`, `margin`, `border`, `display` …) and ignores unknown ones. */
-function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string, value: string): void {
+function applyBoxDeclaration(
+  style: Mutable<ComputedStyle>,
+  text: TextStyle,
+  key: string,
+  value: string,
+): void {
   const keyword = value.toLowerCase();
   const em = text.sizePt;
   switch (key) {
@@ -336,12 +341,17 @@ function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string,
       style.padding = { ...style.padding, ...parseSides(value, text) };
       return;
     default:
-      declareSide(style, text, key, value);
+      applySideDeclaration(style, text, key, value);
   }
 }
 
 /** `margin-top`, `padding-left`, `border-bottom`, `border-right-color`, `border-width` … */
-function declareSide(style: Mutable<ComputedStyle>, text: TextStyle, key: string, value: string): void {
+function applySideDeclaration(
+  style: Mutable<ComputedStyle>,
+  text: TextStyle,
+  key: string,
+  value: string,
+): void {
   const match = /^(margin|padding|border)(?:-(top|right|bottom|left))?(?:-(width|style|color))?$/.exec(key);
   if (match === null) return;
   const [, property, side, detail] = match as unknown as [

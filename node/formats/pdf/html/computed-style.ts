@@ -1,6 +1,6 @@
 /** An element's style as layout needs it, computed by cascade.ts. */
 
-import { BODY, LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
+import { BODY_STYLE, LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import {
   type Align,
   allSides,
@@ -58,7 +58,7 @@ export const NOT_INHERITED = {
 } satisfies Partial<ComputedStyle>;
 
 export const ROOT_STYLE: ComputedStyle = {
-  text: BODY,
+  text: BODY_STYLE,
   align: 'start',
   direction: 'auto',
   lineHeight: LINE_HEIGHT,

@@ -24,6 +24,9 @@ interface Rule {
 /** Large newsletters have a few hundred. Rules are indexed by their last compound. */
 const RULES_MAX = 1_000;
 const CACHED_DECLARATIONS_MAX = 5_000;
+const CLASSES_MAX = 20;
+const COMPOUNDS_MAX = 6;
+const VALUE_CHARS_MAX = 400;
 const COMPOUND = /^(\*|[a-z][a-z0-9]*)?((?:[.#][\w-]+)*)$/i;
 
 export class StyleSheet {
@@ -57,12 +60,7 @@ export class StyleSheet {
       if (selector === null || this.#count >= RULES_MAX) continue;
       this.#count += 1;
       const last = selector.at(-1)!;
-      const key =
-        last.id !== null
-          ? `#${last.id}`
-          : last.classes[0] !== undefined
-            ? `.${last.classes[0]}`
-            : (last.tag ?? '*');
+      const key = indexKey(last);
       const specificity = selector.reduce(
         (sum, { tag, id, classes }) =>
           sum + (id === null ? 0 : 10_000) + classes.length * 100 + (tag === null ? 0 : 1),
@@ -103,7 +101,13 @@ export class StyleSheet {
 }
 
 const classList = (element: HtmlElement): string[] =>
-  element.attributes.class?.split(/\s+/).slice(0, 20) ?? [];
+  element.attributes.class?.split(/\s+/).slice(0, CLASSES_MAX) ?? [];
+
+/** The most specific part of a compound selector. */
+function indexKey({ id, classes, tag }: Compound): string {
+  if (id !== null) return `#${id}`;
+  return classes[0] !== undefined ? `.${classes[0]}` : (tag ?? '*');
+}
 
 /** The position after the brace that closes the one at `open`. */
 function findBlockEnd(text: string, open: number): number {
@@ -117,7 +121,7 @@ function findBlockEnd(text: string, open: number): number {
 
 function parseSelector(text: string): Compound[] | null {
   const parts = text.trim().split(/\s*>\s*|\s+/);
-  if (parts.length > 6) return null;
+  if (parts.length > COMPOUNDS_MAX) return null;
   const compounds = parts.map((part): Compound | null => {
     const match = COMPOUND.exec(part);
     if (match === null || part === '') return null;
@@ -162,7 +166,7 @@ function parseDeclarations(body: string): Declarations {
       .slice(colon + 1)
       .replace(/!\s*important/i, '')
       .trim();
-    if (key !== '' && value !== '' && value.length <= 400) found.set(key, value);
+    if (key !== '' && value !== '' && value.length <= VALUE_CHARS_MAX) found.set(key, value);
   }
   return found;
 }

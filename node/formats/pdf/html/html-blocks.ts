@@ -1,6 +1,6 @@
 /** Walks an HTML tree and converts it to blocks. Tables are in `html-table.ts`, and images come through a port. */
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
-import { GREY, LIGHT, QUOTE_BOX, textRun } from '#node/formats/pdf/layout/styles.ts';
+import { GREY, LIGHT_GREY, QUOTE_BOX, textRun } from '#node/formats/pdf/layout/styles.ts';
 import {
   type Block,
   type BoxStyle,
@@ -88,11 +88,8 @@ function imageSize(
   const declaredWidth =
     style.width ?? (attributes.width === undefined ? null : parseCssWidth(attributes.width, em));
   const specifiedWidth =
-    declaredWidth === null
-      ? null
-      : 'points' in declaredWidth
-        ? declaredWidth.points
-        : (declaredWidth.percent / 100) * available.width;
+    declaredWidth &&
+    ('points' in declaredWidth ? declaredWidth.points : (declaredWidth.percent / 100) * available.width);
   const specifiedHeight = attributes.height === undefined ? null : parseCssWidth(attributes.height, em);
   const height = specifiedHeight !== null && 'points' in specifiedHeight ? specifiedHeight.points : null;
   if (
@@ -117,7 +114,7 @@ function imageSize(
 
 export interface HtmlPorts {
   /** The image for a `cid:` or `data:` URL, or null if it is not in the message. Never uses the network. */
-  picture(source: string): PdfImage | null;
+  resolveImage(source: string): PdfImage | null;
   readonly links: LinkNotes;
   /** The page's content area, in points. */
   readonly width: number;
@@ -251,7 +248,7 @@ class HtmlWalker {
   #convertImage({ attributes }: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
     if (style.isHidden) return;
     const alt = (attributes.alt ?? '').replace(/\s+/g, ' ').trim();
-    const image = this.#ports.picture(attributes.src ?? '');
+    const image = this.#ports.resolveImage(attributes.src ?? '');
     const size = imageSize(attributes, style, image, this.#ports);
     if (image !== null) {
       if (size !== null) line.image(image, size.width, size.height, alt);
@@ -264,7 +261,7 @@ class HtmlWalker {
   #convertBlock(element: HtmlElement, style: ComputedStyle): Block[] {
     switch (element.tag) {
       case 'hr':
-        return [gap(6), { kind: 'rule', colour: LIGHT, width: 1 }, gap(6)];
+        return [gap(6), { kind: 'rule', colour: LIGHT_GREY, width: 1 }, gap(6)];
       case 'table':
         return withMargins(style, 0, convertHtmlTable(element, style, this));
       case 'ul':
@@ -317,12 +314,11 @@ class HtmlWalker {
     if (this.#quoteDepth >= QUOTE_DEPTH_MAX) return children;
     const boxStyle = toBoxStyle(style);
     const { left, right } = boxStyle.border;
-    const isDrawn = left !== null || right !== null || boxStyle.background !== null;
-    const bodyStyle = isDrawn
+    const hasOwnDecoration = left !== null || right !== null || boxStyle.background !== null;
+    const defaultStyle = style.direction === 'rtl' ? mirrorBox(QUOTE_BOX) : QUOTE_BOX;
+    const bodyStyle = hasOwnDecoration
       ? { ...boxStyle, margin: { ...boxStyle.margin, top: 0, bottom: 0 } }
-      : style.direction === 'rtl'
-        ? mirrorBox(QUOTE_BOX)
-        : QUOTE_BOX;
+      : defaultStyle;
     return withMargins(style, PARAGRAPH_GAP, [
       { kind: 'box', tag: 'BlockQuote', style: bodyStyle, children },
     ]);
@@ -413,10 +409,10 @@ function wrapInBox(style: ComputedStyle, tag: 'Div' | null, children: Block[]): 
 
 function toBlock(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Block | null {
   if (inlines.length === 0) return null;
-  const [only] = inlines;
-  if (inlines.length === 1 && only?.kind === 'image') {
+  const [first] = inlines;
+  if (inlines.length === 1 && first?.kind === 'image') {
     const placement = style.align === 'center' || style.align === 'right' ? style.align : 'left';
-    const { image, width, height, alt } = only;
+    const { image, width, height, alt } = first;
     return { kind: 'picture', image, width, height, alt, placement };
   }
   return toParagraph(inlines, style, tag);

@@ -88,12 +88,16 @@ function tableStyle(element: HtmlElement, style: ComputedStyle): Table['style'] 
     ...boxStyle,
     margin: allSides(0),
     border: hasBorder && cellSpacing(element, style) > 0 ? allSides<Edge | null>(GREY_EDGE) : boxStyle.border,
-    placement:
-      style.isCentred || align === 'center' ? 'center' : align === 'right' ? 'right' : tableAlignment(style),
+    placement: tablePlacement(style, align),
   };
 }
 
-function tableAlignment({ blockAlign, direction }: ComputedStyle): Table['style']['placement'] {
+function tablePlacement(
+  { isCentred, blockAlign, direction }: ComputedStyle,
+  align: string | undefined,
+): Table['style']['placement'] {
+  if (isCentred || align === 'center') return 'center';
+  if (align === 'right') return 'right';
   return blockAlign === 'left' && direction === 'rtl' ? 'right' : blockAlign;
 }
 

@@ -21,7 +21,7 @@ export interface HtmlTree {
 
 /** Newsletters have a few thousand, and a thread that quotes many of them ten times as many. */
 export const ELEMENTS_MAX = 40_000;
-/** Three hundred pages. */
+/** About three hundred pages of text. */
 export const TEXT_CHARS_MAX = 600_000;
 /** Deeper content is flattened into the element at this depth. Real messages reach 60. */
 const DEPTH_MAX = 100;
@@ -75,15 +75,15 @@ class TreeBuilder {
   #excessDepth = 0;
   #droppedDepth = 0;
   #inStyle = false;
-  #elements = 0;
-  #chars = 0;
+  #elementCount = 0;
+  #charCount = 0;
 
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
     if (this.isTruncated) return;
     if (tag === 'style') this.#inStyle = true;
     if (DROPPED_TAGS.has(tag)) this.#droppedDepth += 1;
     if (this.#inStyle || this.#droppedDepth > 0) return;
-    if (++this.#elements > ELEMENTS_MAX) {
+    if (++this.#elementCount > ELEMENTS_MAX) {
       this.isTruncated = true;
       return;
     }
@@ -104,9 +104,9 @@ class TreeBuilder {
       return;
     }
     if (this.#droppedDepth > 0) return;
-    const remaining = TEXT_CHARS_MAX - this.#chars;
-    this.#chars += text.length;
-    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
+    const remaining = TEXT_CHARS_MAX - this.#charCount;
+    this.#charCount += text.length;
+    this.isTruncated = this.#charCount > TEXT_CHARS_MAX;
     const children = this.#open.at(-1)!.children;
     const truncated = text.slice(0, remaining).toWellFormed();
     if (typeof children.at(-1) === 'string') children[children.length - 1] += truncated;

@@ -6,7 +6,7 @@ import { toSafeLinkUrl } from '#node/formats/pdf/text/links.ts';
 
 /** Newsletters have about fifty. */
 const LINKS_MAX = 300;
-const ADDRESS = /[\p{L}\d][.@\u3002\uff0e]\p{L}{2}|:\/\/|\d\.\d+\.\d+\.\d/u;
+const LOOKS_LIKE_ADDRESS = /[\p{L}\d][.@\u3002\uff0e]\p{L}{2}|:\/\/|\d\.\d+\.\d+\.\d/u;
 
 export class LinkNotes {
   readonly targets: string[] = [];
@@ -36,7 +36,9 @@ export function resolveDirectUrl(href: string, linkText: string): string | null 
   const text = normaliseUrl(linkText);
   const url = normaliseUrl(target);
   const isPrefix = url.startsWith(text) && /^(?:[/?#]|$)/.test(url.slice(text.length));
-  return isPrefix || !ADDRESS.test(linkText.replace(/\p{Cf}/gu, '')) ? toSafeLinkUrl(target) : null;
+  return isPrefix || !LOOKS_LIKE_ADDRESS.test(linkText.replace(/\p{Cf}/gu, ''))
+    ? toSafeLinkUrl(target)
+    : null;
 }
 
 function parseLinkTarget(href: string): string | null {

@@ -4,6 +4,11 @@ import { name } from '#node/formats/pdf/write/values.ts';
 import { isDrawable, type PdfImage } from './image.ts';
 
 const CODES_MAX = 4096;
+const EXTENSION_INTRODUCER = 0x21;
+const IMAGE_SEPARATOR = 0x2c;
+const GRAPHIC_CONTROL_LABEL = 0xf9;
+const HAS_COLOUR_TABLE = 0x80;
+const IS_INTERLACED = 0x40;
 /** Decoding takes one or two bytes per pixel. */
 const PIXELS_MAX = 8_000_000;
 
@@ -21,19 +26,19 @@ function readFirstFrame(octets: Buffer): PdfImage | null {
   const flags = octets.readUInt8(10);
   let at = 13;
   let colours: Buffer | null = null;
-  if (flags & 0x80) {
+  if (flags & HAS_COLOUR_TABLE) {
     const sizeBytes = 3 << ((flags & 7) + 1);
     colours = octets.subarray(at, at + sizeBytes);
     at += sizeBytes;
   }
-  let transparent = -1;
+  let transparentIndex = -1;
   while (true) {
     const block = octets.readUInt8(at);
-    if (block === 0x21) {
-      if (octets.readUInt8(at + 1) === 0xf9 && octets.readUInt8(at + 3) & 1)
-        transparent = octets.readUInt8(at + 6);
+    if (block === EXTENSION_INTRODUCER) {
+      if (octets.readUInt8(at + 1) === GRAPHIC_CONTROL_LABEL && octets.readUInt8(at + 3) & 1)
+        transparentIndex = octets.readUInt8(at + 6);
       at = skipSubBlocks(octets, at + 2);
-    } else if (block === 0x2c) return readFrame(octets, at, colours, transparent);
+    } else if (block === IMAGE_SEPARATOR) return readFrame(octets, at, colours, transparentIndex);
     else return null;
   }
 }
@@ -48,14 +53,14 @@ function readFrame(
   octets: Buffer,
   start: number,
   globalColours: Buffer | null,
-  transparent: number,
+  transparentIndex: number,
 ): PdfImage | null {
   const width = octets.readUInt16LE(start + 5);
   const height = octets.readUInt16LE(start + 7);
   const flags = octets.readUInt8(start + 9);
   let at = start + 10;
   let colours = globalColours;
-  if (flags & 0x80) {
+  if (flags & HAS_COLOUR_TABLE) {
     const sizeBytes = 3 << ((flags & 7) + 1);
     colours = octets.subarray(at, at + sizeBytes);
     at += sizeBytes;
@@ -68,7 +73,7 @@ function readFrame(
     data.push(octets.subarray(i + 1, i + 1 + octets[i]!));
   const pixels = decodeLzw(Buffer.concat(data), codeBits, width * height);
   if (pixels === null) return null;
-  const ordered = flags & 0x40 ? deinterlace(pixels, width, height) : pixels;
+  const ordered = flags & IS_INTERLACED ? deinterlace(pixels, width, height) : pixels;
   return {
     width,
     height,
@@ -79,7 +84,7 @@ function readFrame(
     },
     octets: ordered,
     deflate: true,
-    mask: transparent === -1 ? null : ordered.map((index) => (index === transparent ? 0 : 255)),
+    mask: transparentIndex === -1 ? null : ordered.map((index) => (index === transparentIndex ? 0 : 255)),
   };
 }
 

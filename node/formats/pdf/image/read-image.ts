@@ -43,13 +43,9 @@ function readJpeg(octets: Buffer): PdfImage | null {
       orientation = readExifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
     // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
     if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, at + 4, isInverted, orientation);
-    if (
-      marker === 0xda ||
-      marker === 0xd9 ||
-      (marker > 0xc2 && marker <= 0xcf && marker !== 0xc4 && marker !== 0xcc)
-    ) {
-      return null;
-    }
+    const isScanOrEnd = marker === 0xda || marker === 0xd9;
+    const isUnsupportedFrame = marker > 0xc2 && marker <= 0xcf && marker !== 0xc4 && marker !== 0xcc;
+    if (isScanOrEnd || isUnsupportedFrame) return null;
     at += 2 + Math.max(2, sizeBytes);
   }
   return null;

@@ -13,7 +13,7 @@ interface Logo {
 /** 18 KB, which leaves 50 KB for the rest of a page. */
 export const SCREEN_LOGO_CHARS_MAX = 24_000;
 /** Three times the size on a page, for phones with dense screens. */
-const BOX = { width: 660, height: 132 };
+const SIZE_MAX = { width: 660, height: 132 };
 /** Pairs of scale and JPEG quality, best first. */
 const ATTEMPTS = [
   [1, 90],
@@ -43,7 +43,7 @@ function shrink(octets: Buffer): Logo | null {
     const image = readImage(octets);
     if (image === null) return null;
     const pixels = octets[0] === 0xff ? decode(octets, { useTArray: true }).data : decodePngPixels(octets);
-    const fit = Math.min(1, BOX.width / image.width, BOX.height / image.height);
+    const fit = Math.min(1, SIZE_MAX.width / image.width, SIZE_MAX.height / image.height);
     for (const [scale, quality] of ATTEMPTS) {
       const base64 = encode(resample(image, pixels, fit * scale), quality).data.toString('base64');
       if (base64.length <= SCREEN_LOGO_CHARS_MAX) return { type: 'image/jpeg', base64 };

@@ -8,10 +8,10 @@
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, BoxStyle, Inline, List, Paragraph, Table } from '#node/formats/pdf/text/model.ts';
 
-/** Ten pages. */
+/** About ten pages of text. */
 const BATCH_CHARS = 20_000;
 /** Thirty pages. Shorter tables stay whole, because each part of a split table computes its own column widths. */
-const WHOLE_CHARS_MAX = 60_000;
+const UNSPLIT_CHARS_MAX = 60_000;
 
 type TableRow = Table['rows'][number];
 type ListItem = List['items'][number];
@@ -39,7 +39,7 @@ export function* splitIntoBatches(blocks: Iterable<Block>): Generator<Block[]> {
 function* splitBlock(block: Block): Generator<Block> {
   const chars = blockLength(block);
   if (block.kind === 'paragraph' && chars > BATCH_CHARS) yield* splitParagraph(block);
-  else if (chars <= WHOLE_CHARS_MAX) yield block;
+  else if (chars <= UNSPLIT_CHARS_MAX) yield block;
   else if (block.kind === 'box') yield* splitBox(block);
   else if (block.kind === 'list') yield* splitList(block);
   else if (block.kind === 'table') yield* splitTable(block);
@@ -101,7 +101,7 @@ function continuedBoxStyle(style: BoxStyle, continuesAbove: boolean, continuesBe
 function* splitList(list: List): Generator<List> {
   for (const item of list.items) {
     const batches =
-      totalLength(item.children) > WHOLE_CHARS_MAX ? splitIntoBatches(item.children) : [item.children];
+      totalLength(item.children) > UNSPLIT_CHARS_MAX ? splitIntoBatches(item.children) : [item.children];
     let marker: ListItem['marker'] = item.marker;
     for (const children of batches) {
       yield { ...list, items: [{ marker, children }] };
@@ -117,12 +117,12 @@ function* splitTable(table: Table): Generator<Block> {
   for (const [i, row] of table.rows.entries()) {
     const addedChars = rowLength(row);
     const isFull = chars + addedChars > BATCH_CHARS && i >= spannedUntil;
-    if (pending.length > 0 && (isFull || chars + addedChars > WHOLE_CHARS_MAX)) {
+    if (pending.length > 0 && (isFull || chars + addedChars > UNSPLIT_CHARS_MAX)) {
       yield { ...table, rows: pending };
       pending = [];
       chars = 0;
     }
-    if (addedChars > WHOLE_CHARS_MAX) {
+    if (addedChars > UNSPLIT_CHARS_MAX) {
       yield* cellsAsBoxes(row, table);
       continue;
     }

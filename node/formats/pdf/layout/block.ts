@@ -9,7 +9,13 @@ import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { alignedOffset, decorateStrips, fitBoxStyle, horizontalInsets, resolveWidth } from './box.ts';
 import type { Painter } from './painter.ts';
-import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
+import {
+  fillLines,
+  type Line,
+  PICTURE_WIDTH_MIN,
+  type PreparedParagraph,
+  prepareParagraph,
+} from './paragraph.ts';
 import { type Extent, gapStrip, type LayoutContext, type Strip, shiftStrip } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 
@@ -96,7 +102,8 @@ function paragraphStrips(
   const node = parent.add(paragraph.tag);
   const isHeading = /^H\d$/.test(paragraph.tag);
   const { align } = paragraph;
-  const side = align === 'start' ? (prepared.rightToLeft ? 'right' : 'left') : align;
+  const startSide = prepared.rightToLeft ? 'right' : 'left';
+  const side = align === 'start' ? startSide : align;
   return lines.map((line, i): Strip => {
     const dx = alignedOffset(side, width - line.width);
     // Avoid widows and orphans.
@@ -192,6 +199,8 @@ function boxStrips(box: Box, width: number, parent: StructureNode, context: Cont
 
 /** A nested list that would be narrower than this is not indented. */
 const LIST_WIDTH_MIN = 80;
+/** The space between a list marker and its item, in points. */
+const MARKER_GAP = 5;
 
 function listStrips(list: List, width: number, parent: StructureNode, context: Context): Strip[] {
   const listNode = parent.add('L');
@@ -206,7 +215,7 @@ function listStrips(list: List, width: number, parent: StructureNode, context: C
     return strips.map((strip, i): Strip => {
       const moved = shiftStrip(strip, isRightToLeft ? 0 : indent, null);
       if (i > 0 || markerLine === undefined) return moved;
-      const dx = isRightToLeft ? width - indent + 5 : indent - 5 - markerLine.width;
+      const dx = isRightToLeft ? width - indent + MARKER_GAP : indent - MARKER_GAP - markerLine.width;
       return {
         ...moved,
         isGap: false,
@@ -237,7 +246,7 @@ function measure(block: Block, context: Context): Extent {
       return { min: minWidth, max: maxWidth };
     }
     case 'picture':
-      return { min: Math.min(PICTURE_MIN, block.width), max: block.width };
+      return { min: Math.min(PICTURE_WIDTH_MIN, block.width), max: block.width };
     case 'rule':
     case 'gap':
       return { min: 0, max: 0 };

@@ -11,9 +11,11 @@ export function resolveWidth(specified: Width, available: number): number | null
     : (Math.min(100, specified.percent) / 100) * available;
 }
 
-/** Where aligned content starts, if `free` is the space that it leaves. */
-export const alignedOffset = (side: BoxStyle['placement'], free: number): number =>
-  side === 'left' ? 0 : side === 'right' ? free : free / 2;
+/** The offset of aligned content, given the width that it leaves unused. */
+export function alignedOffset(side: BoxStyle['placement'], freeSpace: number): number {
+  if (side === 'left') return 0;
+  return side === 'right' ? freeSpace : freeSpace / 2;
+}
 
 /** Any narrower, and text would have one letter per line. */
 const CONTENT_MIN = 40;
@@ -41,7 +43,7 @@ export const horizontalInsets = ({ padding, border }: BoxStyle): number =>
 export function decorateStrips(
   inner: readonly Strip[],
   style: BoxStyle,
-  outer: number,
+  outerWidth: number,
   left: number,
 ): Strip[] {
   const { padding, border, background } = style;
@@ -63,8 +65,8 @@ export function decorateStrips(
     };
     const paintBackground = (painter: Painter, x: number, y: number, height: number) =>
       painter.artifact(() => {
-        if (background !== null) painter.rectangle(x + left, y, outer, height, background);
-        painter.border(x + left, y, outer, height, edges);
+        if (background !== null) painter.rectangle(x + left, y, outerWidth, height, background);
+        painter.border(x + left, y, outerWidth, height, edges);
       });
     const keepsWithNext =
       (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === strips.length - 2;

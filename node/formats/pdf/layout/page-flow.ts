@@ -15,7 +15,7 @@ export interface PageFormat {
 export const PAGES_MAX = 1_000;
 
 /** Only an image makes a strip taller than half a page. */
-const PICTURE_SHARE = 0.5;
+const PICTURE_HEIGHT_RATIO = 0.5;
 /** Shrink an image this far rather than move it to the next page and leave the heading alone. */
 const PICTURE_SCALE_MIN = 0.55;
 
@@ -55,7 +55,7 @@ export class PageFlow {
       const limit = margin.top + pageHeight + 0.01;
       const remaining = limit - this.#y;
       const canShrinkToFit =
-        strip.height > pageHeight * PICTURE_SHARE && remaining > strip.height * PICTURE_SCALE_MIN;
+        strip.height > pageHeight * PICTURE_HEIGHT_RATIO && remaining > strip.height * PICTURE_SCALE_MIN;
       if (strip.isGap && !strip.keepsWithNext && strip.height > remaining) {
         this.#y = limit; // A gap at the end of a page does not start a new one.
         continue;

@@ -4,10 +4,10 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { DocumentFont } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
-import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
+import { effectiveFontSize, type GlyphRun } from '#node/formats/pdf/text/shape-text.ts';
 import type { Typeface } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { formatNumber as n, type PdfRef } from '#node/formats/pdf/write/values.ts';
+import { formatNumber, type PdfRef } from '#node/formats/pdf/write/values.ts';
 
 /** The fonts and images that pages share, with their resource names. */
 export interface Resources {
@@ -32,8 +32,8 @@ interface PageLink {
 const PAGE_LINKS_MAX = 100;
 
 export const SLANT = 0.2;
-const UNDERLINE = 0.1;
-const STRIKE = 0.27;
+const UNDERLINE_OFFSET = 0.1;
+const STRIKE_OFFSET = 0.27;
 
 /** An image is drawn in the unit square (ISO 32000-2 §8.9.5.1). These matrices rotate or mirror that square in place. */
 const ORIENTATION_MATRICES: Readonly<
@@ -100,7 +100,9 @@ export class Painter {
   /** Scales what `paint` draws at the origin and moves it to `x`, `y`. */
   scaled(factor: number, x: number, y: number, paint: () => void): void {
     const offsetY = this.#heightPt * (1 - factor) - y;
-    this.#out.push(`q ${n(factor)} 0 0 ${n(factor)} ${n(x)} ${n(offsetY)} cm`);
+    this.#out.push(
+      `q ${formatNumber(factor)} 0 0 ${formatNumber(factor)} ${formatNumber(x)} ${formatNumber(offsetY)} cm`,
+    );
     const outer = this.#origin;
     this.#origin = {
       factor: outer.factor * factor,
@@ -128,7 +130,7 @@ export class Painter {
   rectangle(x: number, y: number, width: number, height: number, colour: Colour): void {
     if (width <= 0 || height <= 0) return;
     this.#out.push(
-      `${rgb(colour)} rg ${n(x)} ${n(this.#heightPt - y - height)} ${n(width)} ${n(height)} re f`,
+      `${rgb(colour)} rg ${formatNumber(x)} ${formatNumber(this.#heightPt - y - height)} ${formatNumber(width)} ${formatNumber(height)} re f`,
     );
   }
 
@@ -143,17 +145,17 @@ export class Painter {
     const bottom = this.#heightPt - y - height;
     const top = bottom + height;
     const right = x + width;
-    const k = radius * 0.4477; // 1 − 0.5523: the control point of a quarter of a circle.
-    const curve = (...coordinates: number[]) => `${coordinates.map(n).join(' ')} c`;
+    const controlOffset = radius * 0.4477; // 1 − 0.5523: the control point of a quarter of a circle.
+    const curve = (...coordinates: number[]) => `${coordinates.map(formatNumber).join(' ')} c`;
     this.#out.push(
-      `${rgb(colour)} rg ${n(x + radius)} ${n(bottom)} m ${n(right - radius)} ${n(bottom)} l`,
-      curve(right - k, bottom, right, bottom + k, right, bottom + radius),
-      `${n(right)} ${n(top - radius)} l`,
-      curve(right, top - k, right - k, top, right - radius, top),
-      `${n(x + radius)} ${n(top)} l`,
-      curve(x + k, top, x, top - k, x, top - radius),
-      `${n(x)} ${n(bottom + radius)} l`,
-      curve(x, bottom + k, x + k, bottom, x + radius, bottom),
+      `${rgb(colour)} rg ${formatNumber(x + radius)} ${formatNumber(bottom)} m ${formatNumber(right - radius)} ${formatNumber(bottom)} l`,
+      curve(right - controlOffset, bottom, right, bottom + controlOffset, right, bottom + radius),
+      `${formatNumber(right)} ${formatNumber(top - radius)} l`,
+      curve(right, top - controlOffset, right - controlOffset, top, right - radius, top),
+      `${formatNumber(x + radius)} ${formatNumber(top)} l`,
+      curve(x + controlOffset, top, x, top - controlOffset, x, top - radius),
+      `${formatNumber(x)} ${formatNumber(bottom + radius)} l`,
+      curve(x, bottom + controlOffset, x + controlOffset, bottom, x + radius, bottom),
       'f',
     );
   }
@@ -172,7 +174,7 @@ export class Painter {
     const bottom = this.#heightPt - y - height;
     const [a, b, c, d, e, f] = ORIENTATION_MATRICES[image.orientation];
     const matrix = [a * width, b * height, c * width, d * height, x + e * width, bottom + f * height];
-    this.#out.push(`q ${matrix.map(n).join(' ')} cm /${resource} Do Q`);
+    this.#out.push(`q ${matrix.map(formatNumber).join(' ')} cm /${resource} Do Q`);
   }
 
   /** Draws a scaled form aligned with the top left of the page, clipped to `window`. */
@@ -187,8 +189,8 @@ export class Painter {
     const scale = factor.toFixed(6);
     const offsetY = this.#heightPt - formHeight * factor;
     this.#out.push(
-      `q ${n(x)} ${n(this.#heightPt - y - height)} ${n(width)} ${n(height)} re W n`,
-      `${scale} 0 0 ${scale} 0 ${n(offsetY)} cm /${resource} Do Q`,
+      `q ${formatNumber(x)} ${formatNumber(this.#heightPt - y - height)} ${formatNumber(width)} ${formatNumber(height)} re W n`,
+      `${scale} 0 0 ${scale} 0 ${formatNumber(offsetY)} cm /${resource} Do Q`,
     );
   }
 
@@ -196,18 +198,18 @@ export class Painter {
   glyphs(run: GlyphRun, x: number, y: number): void {
     const { style, face } = run;
     const font = this.#resources.getFont(face);
-    const size = sizeOnPage(style);
+    const size = effectiveFontSize(style);
     const baseline = this.#heightPt - y + style.rise * style.sizePt;
-    const slant = face.isSlanted ? n(SLANT) : '0';
+    const slant = face.isSlanted ? formatNumber(SLANT) : '0';
     if (this.#text?.end === this.#out.length && this.#text.font === font && this.#text.style === style) {
       this.#out.pop(); // Removes its ET operator.
     } else {
       this.fonts.set(font.resource, font.ref);
-      this.#out.push(`BT ${rgb(style.colour)} rg /${font.resource} ${n(size)} Tf`);
+      this.#out.push(`BT ${rgb(style.colour)} rg /${font.resource} ${formatNumber(size)} Tf`);
       this.#text = { font, style, end: 0 };
     }
     this.#text.end = this.#out.push(
-      `1 0 ${slant} 1 ${n(x)} ${n(baseline)} Tm`,
+      `1 0 ${slant} 1 ${formatNumber(x)} ${formatNumber(baseline)} Tm`,
       font.encodeRun(run, size),
       'ET',
     );
@@ -216,8 +218,9 @@ export class Painter {
   /** Underline and strike through, from `x`. */
   textDecoration({ style, width }: GlyphRun, x: number, y: number): void {
     const thickness = Math.max(0.5, style.sizePt * 0.05);
-    if (style.underline) this.rectangle(x, y + style.sizePt * UNDERLINE, width, thickness, style.colour);
-    if (style.strike) this.rectangle(x, y - style.sizePt * STRIKE, width, thickness, style.colour);
+    if (style.underline)
+      this.rectangle(x, y + style.sizePt * UNDERLINE_OFFSET, width, thickness, style.colour);
+    if (style.strike) this.rectangle(x, y - style.sizePt * STRIKE_OFFSET, width, thickness, style.colour);
   }
 }
 

@@ -48,8 +48,8 @@ export interface PreparedParagraph {
 
 const RIGHT_TO_LEFT =
   /[\u0590-\u08ff\u200f\u202b\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
-const IMAGE = '\ufffc';
-export const PICTURE_MIN = 24;
+const IMAGE_PLACEHOLDER = '\ufffc';
+export const PICTURE_WIDTH_MIN = 24;
 /** The default ascent, as a fraction of the font size. */
 const ASCENT = 0.8;
 /** The package is CommonJS, but its typings are not. */
@@ -59,7 +59,7 @@ let graphemes: Intl.Segmenter | null = null;
 
 export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache): PreparedParagraph {
   const { inlines } = paragraph;
-  const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE)).join('');
+  const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE_PLACEHOLDER)).join('');
   const { levels, rightToLeft } = resolveBidiLevels(text, paragraph);
   const splitRange = createRunSplitter(inlines, text, levels, rightToLeft ? 1 : 0, typefaces);
   const words: Word[] = [];
@@ -129,7 +129,7 @@ function createRunSplitter(
 /** Images can shrink in a narrow column. */
 const minPartsWidth = (parts: readonly Part[]): number =>
   parts.reduce(
-    (sum, part) => sum + (part.kind === 'image' ? Math.min(part.width, PICTURE_MIN) : part.width),
+    (sum, part) => sum + (part.kind === 'image' ? Math.min(part.width, PICTURE_WIDTH_MIN) : part.width),
     0,
   );
 

@@ -1,4 +1,4 @@
-/** Text styles and paragraph helpers for our own pages. `BODY` is also the message's initial style. */
+/** Text styles and paragraph helpers for our own pages. `BODY_STYLE` is also the message's initial style. */
 import {
   type Align,
   allSides,
@@ -11,7 +11,7 @@ import {
   type TextStyle,
 } from '#node/formats/pdf/text/model.ts';
 
-export const BODY: TextStyle = {
+export const BODY_STYLE: TextStyle = {
   sizePt: 11,
   bold: false,
   italic: false,
@@ -24,7 +24,7 @@ export const BODY: TextStyle = {
 };
 
 export const GREY: Colour = [0.38, 0.4, 0.44];
-export const LIGHT: Colour = [0.85, 0.87, 0.9];
+export const LIGHT_GREY: Colour = [0.85, 0.87, 0.9];
 export const LINE_HEIGHT = 1.4;
 
 /** `#rrggbb`; black for anything else. */
@@ -50,5 +50,5 @@ export function paragraph(
 export const QUOTE_BOX: BoxStyle = {
   ...PLAIN_BOX,
   padding: { top: 0, right: 0, bottom: 0, left: 9 },
-  border: { ...allSides<Edge | null>(null), left: { width: 1.5, colour: LIGHT } },
+  border: { ...allSides<Edge | null>(null), left: { width: 1.5, colour: LIGHT_GREY } },
 };

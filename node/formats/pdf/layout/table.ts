@@ -28,16 +28,16 @@ export interface Grid {
 
 /** Assigns cells to columns, skipping those occupied by row spans from above. */
 function buildGrid(table: Table): Grid {
-  const busyUntil: number[] = []; // By column: the first row that is free again.
+  const occupiedUntil: number[] = []; // By column: the first row that is free again.
   let columns = 0;
   const rows = table.rows.map(({ cells }, row) => {
     let column = 0;
     return cells.flatMap((cell): GridCell[] => {
-      while ((busyUntil[column] ?? 0) > row) column += 1;
+      while ((occupiedUntil[column] ?? 0) > row) column += 1;
       if (column >= COLUMNS_MAX) return [];
       const span = Math.min(Math.max(1, cell.columns), COLUMNS_MAX - column);
       const rowSpan = Math.min(Math.max(1, cell.rows), table.rows.length - row);
-      for (let i = column; i < column + span; i += 1) busyUntil[i] = row + rowSpan;
+      for (let i = column; i < column + span; i += 1) occupiedUntil[i] = row + rowSpan;
       const gridCell = { cell, column, columns: span, row, rows: rowSpan };
       column += span;
       columns = Math.max(columns, column);
@@ -67,19 +67,23 @@ function measureColumns(grid: Grid, context: LayoutContext): Column[] {
     const { width } = cell.style;
     const covered = columns.slice(column, column + span);
     if (span === 1 && width !== null) {
-      const only = covered[0]!;
-      if ('percent' in width) only.percent = Math.max(only.percent ?? 0, width.percent);
-      else only.points = Math.max(only.points ?? 0, width.points);
+      const soleColumn = covered[0]!;
+      if ('percent' in width) soleColumn.percent = Math.max(soleColumn.percent ?? 0, width.percent);
+      else soleColumn.points = Math.max(soleColumn.points ?? 0, width.points);
     }
     const preferred = width !== null && 'points' in width ? Math.max(min + extra, width.points) : max + extra;
-    spread(covered, 'min', min + extra);
-    spread(covered, 'max', Math.max(preferred, min + extra));
+    distributeWidth(covered, 'min', min + extra);
+    distributeWidth(covered, 'max', Math.max(preferred, min + extra));
   }
   return columns;
 }
 
 /** Distributes a cell's extra width equally among its columns. */
-function spread(columns: { min: number; max: number }[], key: 'min' | 'max', required: number): void {
+function distributeWidth(
+  columns: { min: number; max: number }[],
+  key: 'min' | 'max',
+  required: number,
+): void {
   const missing = required - columns.reduce((sum, column) => sum + column[key], 0);
   if (missing <= 0) return;
   for (const column of columns) column[key] += missing / columns.length;
@@ -87,17 +91,17 @@ function spread(columns: { min: number; max: number }[], key: 'min' | 'max', req
 
 /** Widths that add up to exactly `available`. */
 function columnWidths(columns: readonly Column[], available: number): number[] {
-  const floors = columns.map(({ min }) => min);
-  const floor = floors.reduce((sum, min) => sum + min, 0);
-  if (floor >= available) return floors.map((min) => (min * available) / floor); // Words will be broken.
+  const minWidths = columns.map(({ min }) => min);
+  const minTotal = minWidths.reduce((sum, min) => sum + min, 0);
+  if (minTotal >= available) return minWidths.map((min) => (min * available) / minTotal); // Words will be broken.
   const preferred = columns.map(({ min, max, points, percent }) => {
     if (percent !== null) return Math.max(min, (Math.min(100, percent) / 100) * available);
     return Math.max(min, points ?? max);
   });
   const sum = preferred.reduce((total, width) => total + width, 0);
   if (sum > available) {
-    const share = (available - floor) / (sum - floor);
-    return preferred.map((width, i) => floors[i]! + (width - floors[i]!) * share);
+    const share = (available - minTotal) / (sum - minTotal);
+    return preferred.map((width, i) => minWidths[i]! + (width - minWidths[i]!) * share);
   }
   // Remaining space goes to the columns without a specified width.
   const isFree = columns.map(({ points, percent }) => points === null && percent === null);
@@ -110,7 +114,7 @@ function columnWidths(columns: readonly Column[], available: number): number[] {
 
 const TABLE_OWNER = name('Table');
 /** Rows up to this fraction of a page are never split. */
-const WHOLE_ROW_SHARE = 0.3;
+const UNSPLIT_ROW_RATIO = 0.3;
 /** Ten-point text is still legible at this scale. */
 const SCALE_MIN = 0.6;
 
@@ -303,7 +307,8 @@ function placeStrips(cell: LaidOutCell, top: number, height: number): PlacedCell
   const free = height - cellHeight(cell);
   const { align } = cell.gridCell.cell;
   let y = top + padding.top + (border.top?.width ?? 0);
-  y += align === 'top' ? 0 : align === 'bottom' ? free : free / 2;
+  if (align === 'bottom') y += free;
+  else if (align === 'middle') y += free / 2;
   const lines = cell.strips.map((strip) => {
     const line = { y, strip };
     y += strip.height;
@@ -318,7 +323,7 @@ function splitRanges(
   total: number,
   context: LayoutContext,
 ): [number, number][] {
-  if (total <= context.pageHeight * WHOLE_ROW_SHARE) return [[0, total]];
+  if (total <= context.pageHeight * UNSPLIT_ROW_RATIO) return [[0, total]];
   const candidates = [...new Set(cells.flatMap(({ lines }) => lines.map(({ y }) => y)))].sort(
     (a, b) => a - b,
   );

@@ -12,7 +12,7 @@ import { carrierText } from '#domain/partners/pdf/carrier-message.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { createLayoutContext } from '#node/formats/pdf/layout/block.ts';
 import { contentHeight, PageFlow, type PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
@@ -25,7 +25,7 @@ import {
   type TemplatePages,
 } from '#node/formats/pdf/template-pages.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
-import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
+import { effectiveFontSize, type GlyphRun } from '#node/formats/pdf/text/shape-text.ts';
 import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { Bookmark } from '#node/formats/pdf/write/outline.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
@@ -109,7 +109,7 @@ class SvgPainter extends Painter {
   }
 
   override glyphs({ face, style, shaped }: GlyphRun, x: number, y: number): void {
-    const size = sizeOnPage(style);
+    const size = effectiveFontSize(style);
     const scale = size / face.unitsPerEm;
     const slant = face.isSlanted ? SLANT : 0;
     const baseline = y - style.rise * style.sizePt;
@@ -173,11 +173,17 @@ export function renderTemplatePreview(input: PreviewRequest, nowMs: number): Tem
       return { kind: 'text', subject: noticeTexts(language)('pdfCarrier.subject', { sender }), text };
     }
     case 'notice': {
-      const password = { kind: 'told', text: SAMPLE_PASSWORD, isRenewed: false } as const;
+      const password = { kind: 'disclosed', text: SAMPLE_PASSWORD, isRenewed: false } as const;
       const recipients = [{ address: PARTNER, outcome: { kind: 'pdf', password } as const }];
       const writtenAt = formatZonedTime(nowMs, language, 'UTC');
       const subject = PDF_LABELS[language].subject;
-      const notice = senderNotice({ language, subject, writtenAt, recipients, stated: null });
+      const notice = buildSenderNotice({
+        language,
+        subject,
+        writtenAt,
+        recipients,
+        subjectPasswordProblem: null,
+      });
       return { kind: 'text', subject: notice.subject, text: notice.text };
     }
     case 'invitation': {

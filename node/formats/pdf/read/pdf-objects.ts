@@ -32,7 +32,7 @@ export class PdfObjects {
     }
   }
 
-  object(number: number): ParsedObject {
+  getObject(number: number): ParsedObject {
     return memoised(this.#cache, number, () => this.#read(number));
   }
 
@@ -41,12 +41,12 @@ export class PdfObjects {
     let current = value;
     for (let steps = 0; hasKind(current, 'ref'); steps += 1) {
       if (steps > 5) throw new SyntaxError('references in a circle');
-      current = this.object(current.ref).value;
+      current = this.getObject(current.ref).value;
     }
     return current;
   }
 
-  entry(value: ImportedValue, key: string): ImportedValue {
+  resolveEntry(value: ImportedValue, key: string): ImportedValue {
     return this.resolve(getEntry(this.resolve(value), key));
   }
 
@@ -56,18 +56,18 @@ export class PdfObjects {
     const start = this.#text.lastIndexOf('startxref');
     if (start < tail) throw new SyntaxError('no end');
     const parser = new PdfValueParser(this.#text, start + 'startxref'.length);
-    parser.at = parser.integer();
+    parser.position = parser.readInteger();
     parser.expect('xref');
     for (;;) {
-      const word = parser.word();
-      if (word === 'trailer') return parser.value();
+      const word = parser.readWord();
+      if (word === 'trailer') return parser.readValue();
       const first = Number(word);
-      const count = parser.integer();
+      const count = parser.readInteger();
       if (!/^\d{1,9}$/.test(word) || first + count > OBJECTS_MAX) throw new SyntaxError('too many objects');
       for (let i = 0; i < count; i += 1) {
-        const offset = parser.integer();
-        parser.integer();
-        if (parser.word() === 'n') this.#offsets.set(first + i, offset);
+        const offset = parser.readInteger();
+        parser.readInteger();
+        if (parser.readWord() === 'n') this.#offsets.set(first + i, offset);
       }
     }
   }
@@ -76,19 +76,19 @@ export class PdfObjects {
     const offset = this.#offsets.get(number);
     if (offset === undefined) return { value: null, stream: null }; // §7.3.10: as if it were null.
     const parser = new PdfValueParser(this.#text, offset);
-    if (parser.integer() !== number) throw new SyntaxError('another object');
-    parser.integer();
+    if (parser.readInteger() !== number) throw new SyntaxError('another object');
+    parser.readInteger();
     parser.expect('obj');
-    const value = parser.value();
-    if (parser.word() !== 'stream') return { value, stream: null };
-    if (this.#text[parser.at] === '\r') parser.at += 1;
-    if (this.#text[parser.at] === '\n') parser.at += 1;
+    const value = parser.readValue();
+    if (parser.readWord() !== 'stream') return { value, stream: null };
+    if (this.#text[parser.position] === '\r') parser.position += 1;
+    if (this.#text[parser.position] === '\n') parser.position += 1;
     const length = asNumber(this.resolve(getEntry(value, 'Length')));
-    const end = parser.at + length;
+    const end = parser.position + length;
     if (!Number.isSafeInteger(length) || length < 0 || end > this.#octets.length) {
       throw new SyntaxError('a stream without its length');
     }
-    return { value, stream: this.#octets.subarray(parser.at, end) };
+    return { value, stream: this.#octets.subarray(parser.position, end) };
   }
 }
 

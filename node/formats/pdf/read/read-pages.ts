@@ -44,18 +44,21 @@ function readStructure(
   ): ImportedNode['kids'] => {
     if (depth > DEPTH_MAX) return [];
     const elementPage = findPageIndex(getEntry(element, 'Pg'), pages) ?? parentPage;
-    return asList(file.entry(element, 'K')).flatMap((item): (ImportedNode | ImportedMark)[] => {
+    return asList(file.resolveEntry(element, 'K')).flatMap((item): (ImportedNode | ImportedMark)[] => {
       const kid = file.resolve(item);
       if (kid === null || typeof kid !== 'object') return [];
       if ('numeral' in kid) return readMark(kid, elementPage);
       const type = asName(getEntry(kid, 'Type'));
       if (type === 'OBJR') return []; // Links are dropped.
       if (type === 'MCR')
-        return readMark(file.entry(kid, 'MCID'), findPageIndex(getEntry(kid, 'Pg'), pages) ?? elementPage);
+        return readMark(
+          file.resolveEntry(kid, 'MCID'),
+          findPageIndex(getEntry(kid, 'Pg'), pages) ?? elementPage,
+        );
       nodes += 1;
       if (nodes > NODES_MAX) throw new SyntaxError('too many tags');
-      const alt = file.entry(kid, 'Alt');
-      const tag = asName(file.entry(kid, 'S'));
+      const alt = file.resolveEntry(kid, 'Alt');
+      const tag = asName(file.resolveEntry(kid, 'S'));
       return [{ tag, alt: decodeTextString(alt), kids: readKids(kid, elementPage, depth + 1) }];
     });
   };
@@ -82,7 +85,7 @@ const OBJECTS_MAX = 100_000;
 const CONTENT_BYTES_MAX = 32 * 1024 * 1024;
 const TREE_DEPTH_MAX = 50;
 /** Keys that are not needed for drawing, and could trigger actions or lead to other objects. */
-const DROPPED = new Set(
+const DROPPED_KEYS = new Set(
   (
     'A AA JS URI OpenAction Annots Parent StructParents StructParent Metadata EF OPI Ref PieceInfo LastModified ' +
     'OC Alternates PS'
@@ -125,7 +128,7 @@ class PagesReader {
   }
 
   read(): ImportedPages {
-    const root = this.#file.entry(this.#file.trailer, 'Root');
+    const root = this.#file.resolveEntry(this.#file.trailer, 'Root');
     this.#readTree(getEntry(root, 'Pages'), { resources: null, box: null }, 0);
     for (let next = this.#pending.pop(); next !== undefined; next = this.#pending.pop())
       this.#copyObject(next);
@@ -138,10 +141,11 @@ class PagesReader {
     const node = this.#file.resolve(reference);
     const attributes = {
       resources: getEntry(node, 'Resources') ?? inherited.resources,
-      box: this.#file.entry(node, 'MediaBox') ?? inherited.box,
+      box: this.#file.resolveEntry(node, 'MediaBox') ?? inherited.box,
     };
-    if (asName(this.#file.entry(node, 'Type')) === 'Pages') {
-      for (const kid of asList(this.#file.entry(node, 'Kids'))) this.#readTree(kid, attributes, depth + 1);
+    if (asName(this.#file.resolveEntry(node, 'Type')) === 'Pages') {
+      for (const kid of asList(this.#file.resolveEntry(node, 'Kids')))
+        this.#readTree(kid, attributes, depth + 1);
       return;
     }
     if (this.#pages.length >= this.#pagesMax) throw new SyntaxError('too many pages');
@@ -150,7 +154,7 @@ class PagesReader {
     if (left !== 0 || bottom !== 0 || right <= 0 || top <= 0)
       throw new SyntaxError('a page without its size');
     const content = this.#readContent(getEntry(node, 'Contents'));
-    const links = asList(this.#file.entry(node, 'Annots')).flatMap((annotation) =>
+    const links = asList(this.#file.resolveEntry(node, 'Annots')).flatMap((annotation) =>
       this.#readLink(annotation),
     );
     const resources = this.#sanitise(attributes.resources, false);
@@ -159,22 +163,23 @@ class PagesReader {
 
   #readLink(reference: ImportedValue): ImportedLink[] {
     const annotation = this.#file.resolve(reference);
-    const url = decodeTextString(this.#file.entry(this.#file.entry(annotation, 'A'), 'URI')) ?? '';
+    const url =
+      decodeTextString(this.#file.resolveEntry(this.#file.resolveEntry(annotation, 'A'), 'URI')) ?? '';
     const index = url.slice(LINK_PREFIX.length);
     if (!url.startsWith(LINK_PREFIX) || !/^\d{1,6}$/.test(index)) return [];
-    const [left = 0, bottom = 0, right = 0, top = 0] = asList(this.#file.entry(annotation, 'Rect')).map(
-      (coordinate) => Math.min(LENGTH_MAX, Math.max(0, asNumber(coordinate) || 0)),
-    );
+    const [left = 0, bottom = 0, right = 0, top = 0] = asList(
+      this.#file.resolveEntry(annotation, 'Rect'),
+    ).map((coordinate) => Math.min(LENGTH_MAX, Math.max(0, asNumber(coordinate) || 0)));
     return [{ index: Number(index), rectangle: [left, bottom, right, top] }];
   }
 
   #readContent(contents: ImportedValue): Uint8Array {
-    const isStream = hasKind(contents, 'ref') && this.#file.object(contents.ref).stream !== null;
+    const isStream = hasKind(contents, 'ref') && this.#file.getObject(contents.ref).stream !== null;
     const parts = asList(isStream ? contents : this.#file.resolve(contents)).map((part) => {
       if (!hasKind(part, 'ref')) throw new SyntaxError('no content');
-      const { value, stream } = this.#file.object(part.ref);
+      const { value, stream } = this.#file.getObject(part.ref);
       if (stream === null) throw new SyntaxError('no content');
-      const filters = asList(this.#file.entry(value, 'Filter')).map(asName);
+      const filters = asList(this.#file.resolveEntry(value, 'Filter')).map(asName);
       if (filters.length === 0) return stream;
       if (filters.join() !== 'FlateDecode') throw new SyntaxError('content of an unknown filter');
       return inflateSync(stream, { maxOutputLength: CONTENT_BYTES_MAX });
@@ -187,7 +192,7 @@ class PagesReader {
 
   #copyObject(number: number): void {
     if (this.#objects.size >= OBJECTS_MAX) throw new SyntaxError('too many objects');
-    const { value, stream } = this.#file.object(number);
+    const { value, stream } = this.#file.getObject(number);
     this.#objects.set(number, { number, value: this.#sanitise(value, stream !== null), stream });
   }
 
@@ -204,7 +209,7 @@ class PagesReader {
     if ('list' in value) return { list: value.list.map((item) => this.#sanitise(item, false)) };
     if (!('entries' in value)) return value;
     const entries = value.entries.filter(
-      ([key]) => !DROPPED.has(key) && !(isStream && DROPPED_STREAM_KEYS.has(key)),
+      ([key]) => !DROPPED_KEYS.has(key) && !(isStream && DROPPED_STREAM_KEYS.has(key)),
     );
     return { entries: entries.map(([key, entry]) => [key, this.#sanitise(entry, false)] as const) };
   }

@@ -9,28 +9,30 @@ import { type ImportedValue, NUMERAL } from './imported-pages.ts';
 /** The deepest real value is a font's widths, at four levels. */
 const DEPTH_MAX = 40;
 const SPACE = /[\0\t\n\f\r ]/;
-const ENDS_TOKEN = /[\0\t\n\f\r ()<>[\]{}/%]/;
+const DELIMITER = /[\0\t\n\f\r ()<>[\]{}/%]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' };
 
 export class PdfValueParser {
   readonly text: string;
-  at: number;
+  position: number;
 
   constructor(text: string, at: number) {
     this.text = text;
-    this.at = at;
+    this.position = at;
   }
 
-  value(depth = 0): ImportedValue {
+  readValue(depth = 0): ImportedValue {
     if (depth > DEPTH_MAX) throw new SyntaxError('nested too deep');
     this.skipSpace();
-    const next = this.text[this.at];
+    const next = this.text[this.position];
     if (next === '/') return { name: this.#readName() };
     if (next === '(') return { text: this.#readLiteralString() };
     if (next === '[') return this.#readList(depth);
     if (next === '<')
-      return this.text[this.at + 1] === '<' ? this.#readDictionary(depth) : { text: this.#readHexString() };
-    const word = this.word();
+      return this.text[this.position + 1] === '<'
+        ? this.#readDictionary(depth)
+        : { text: this.#readHexString() };
+    const word = this.readWord();
     if (word === 'null') return null;
     if (word === 'true' || word === 'false') return word === 'true';
     if (!NUMERAL.test(word)) throw new SyntaxError('no value');
@@ -38,30 +40,31 @@ export class PdfValueParser {
   }
 
   /** Reads up to the next delimiter; empty if one comes first. */
-  word(): string {
+  readWord(): string {
     this.skipSpace();
-    const from = this.at;
-    while (this.at < this.text.length && !ENDS_TOKEN.test(this.text[this.at]!)) this.at += 1;
-    return this.text.slice(from, this.at);
+    const from = this.position;
+    while (this.position < this.text.length && !DELIMITER.test(this.text[this.position]!)) this.position += 1;
+    return this.text.slice(from, this.position);
   }
 
   expect(word: string): void {
-    if (this.word() !== word) throw new SyntaxError(`no ${word}`);
+    if (this.readWord() !== word) throw new SyntaxError(`no ${word}`);
   }
 
-  integer(): number {
-    const word = this.word();
+  readInteger(): number {
+    const word = this.readWord();
     if (!/^\d{1,12}$/.test(word)) throw new SyntaxError('no integer');
     return Number(word);
   }
 
   skipSpace(): void {
     for (;;) {
-      const next = this.text[this.at];
+      const next = this.text[this.position];
       if (next === undefined) return;
       if (next === '%') {
-        while (this.at < this.text.length && !/[\r\n]/.test(this.text[this.at]!)) this.at += 1;
-      } else if (SPACE.test(next)) this.at += 1;
+        while (this.position < this.text.length && !/[\r\n]/.test(this.text[this.position]!))
+          this.position += 1;
+      } else if (SPACE.test(next)) this.position += 1;
       else return;
     }
   }
@@ -70,54 +73,54 @@ export class PdfValueParser {
   #readReference(first: string): { ref: number } | null {
     const match = /^\d+$/.test(first) ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y : null;
     if (match === null) return null;
-    match.lastIndex = this.at;
+    match.lastIndex = this.position;
     if (!match.test(this.text)) return null;
-    this.at = match.lastIndex;
+    this.position = match.lastIndex;
     return { ref: Number(first) };
   }
 
   #readName(): string {
-    this.at += 1;
-    const from = this.at;
-    while (this.at < this.text.length && !ENDS_TOKEN.test(this.text[this.at]!)) this.at += 1;
+    this.position += 1;
+    const from = this.position;
+    while (this.position < this.text.length && !DELIMITER.test(this.text[this.position]!)) this.position += 1;
     const octets = this.text
-      .slice(from, this.at)
+      .slice(from, this.position)
       .replace(/#([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
     return Buffer.from(octets, 'latin1').toString('utf8');
   }
 
   #readList(depth: number): ImportedValue {
-    this.at += 1;
+    this.position += 1;
     const list: ImportedValue[] = [];
     for (;;) {
       this.skipSpace();
-      if (this.text[this.at] === ']') break;
-      list.push(this.value(depth + 1));
+      if (this.text[this.position] === ']') break;
+      list.push(this.readValue(depth + 1));
     }
-    this.at += 1;
+    this.position += 1;
     return { list };
   }
 
   #readDictionary(depth: number): ImportedValue {
-    this.at += 2;
+    this.position += 2;
     const entries: [string, ImportedValue][] = [];
     for (;;) {
       this.skipSpace();
-      if (this.text.startsWith('>>', this.at)) break;
-      if (this.text[this.at] !== '/') throw new SyntaxError('no key');
+      if (this.text.startsWith('>>', this.position)) break;
+      if (this.text[this.position] !== '/') throw new SyntaxError('no key');
       const key = this.#readName();
-      entries.push([key, this.value(depth + 1)]);
+      entries.push([key, this.readValue(depth + 1)]);
     }
-    this.at += 2;
+    this.position += 2;
     return { entries };
   }
 
   #readHexString(): Buffer {
-    const end = this.text.indexOf('>', this.at);
+    const end = this.text.indexOf('>', this.position);
     if (end < 0) throw new SyntaxError('a text without end');
-    const digits = this.text.slice(this.at + 1, end).replace(/[\0\t\n\f\r ]/g, '');
+    const digits = this.text.slice(this.position + 1, end).replace(/[\0\t\n\f\r ]/g, '');
     if (!/^[0-9a-f]*$/i.test(digits)) throw new SyntaxError('no hexadecimal text');
-    this.at = end + 1;
+    this.position = end + 1;
     return Buffer.from(digits.length % 2 === 0 ? digits : `${digits}0`, 'hex');
   }
 
@@ -125,11 +128,11 @@ export class PdfValueParser {
   #readLiteralString(): Buffer {
     let out = '';
     let open = 0;
-    for (this.at += 1; this.at < this.text.length; this.at += 1) {
-      const c = this.text[this.at]!;
+    for (this.position += 1; this.position < this.text.length; this.position += 1) {
+      const c = this.text[this.position]!;
       if (c === '\\') out += this.#readEscape();
       else if (c === ')' && open === 0) {
-        this.at += 1;
+        this.position += 1;
         return Buffer.from(out, 'latin1');
       } else {
         if (c === '(') open += 1;
@@ -143,15 +146,15 @@ export class PdfValueParser {
   /** Reads an escape sequence after a backslash, stopping on its last character. */
   #readEscape(): string {
     const octal = /[0-7]{1,3}/y;
-    octal.lastIndex = this.at + 1;
+    octal.lastIndex = this.position + 1;
     const digits = octal.exec(this.text)?.[0];
     if (digits !== undefined) {
-      this.at += digits.length;
+      this.position += digits.length;
       return String.fromCharCode(Number.parseInt(digits, 8) & 0xff);
     }
-    this.at += 1;
-    const c = this.text[this.at] ?? '';
-    if (c === '\r' && this.text[this.at + 1] === '\n') this.at += 1;
+    this.position += 1;
+    const c = this.text[this.position] ?? '';
+    if (c === '\r' && this.text[this.position + 1] === '\n') this.position += 1;
     return c === '\r' || c === '\n' ? '' : (ESCAPES[c] ?? c);
   }
 }

@@ -7,7 +7,7 @@
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
-import { formatNumber as n, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
+import { formatNumber, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
 import { subsetFont } from './font-subset.ts';
 import type { GlyphRun } from './shape-text.ts';
 import type { Glyph, ShapedText, Typeface } from './typeface.ts';
@@ -53,15 +53,15 @@ export class DocumentFont {
     );
     const baseFont = name(`${tag}+${this.face.key.split('/').slice(0, 2).join('-')}`);
     const FontFile2 = file.addStream({ Length1: program.length }, program);
-    const em = (units: number) => Math.round(units * 1000);
+    const toThousandths = (units: number) => Math.round(units * 1000);
     const descriptor = file.add({
       Type: name('FontDescriptor'),
       FontName: baseFont,
       Flags: SYMBOLIC,
       FontBBox: this.#boundingBox(),
       ItalicAngle: 0,
-      Ascent: em(this.face.ascent),
-      Descent: -em(this.face.descent),
+      Ascent: toThousandths(this.face.ascent),
+      Descent: -toThousandths(this.face.descent),
       CapHeight: 714,
       StemV: 80,
       FontFile2,
@@ -72,7 +72,7 @@ export class DocumentFont {
       BaseFont: baseFont,
       CIDSystemInfo: { Registry: 'Adobe', Ordering: 'Identity', Supplement: 0 },
       FontDescriptor: descriptor,
-      W: [0, this.#entries.map(({ glyph }) => em(this.face.getAdvance(glyph)))],
+      W: [0, this.#entries.map(({ glyph }) => toThousandths(this.face.getAdvance(glyph)))],
       CIDToGIDMap: file.addStream({}, this.#glyphMap()),
     });
     file.put(this.ref, {
@@ -172,12 +172,12 @@ class GlyphString {
 
   show({ id, advance, dx, dy }: Glyph, actualText: string): void {
     if (dy !== this.#rise) {
-      this.#out += `>] TJ ${n(dy * this.#size)} Ts [<`;
+      this.#out += `>] TJ ${formatNumber(dy * this.#size)} Ts [<`;
       this.#rise = dy;
     }
     let before = this.#pendingShift + dx * 1000;
     if (Math.abs(before) >= 1) {
-      this.#out += `>${n(-Math.round(before))}<`;
+      this.#out += `>${formatNumber(-Math.round(before))}<`;
       before -= Math.round(before);
     }
     this.#out += this.#font.encodeGlyph(id, actualText);

@@ -41,8 +41,8 @@ export class FontTables {
 }
 
 export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
-  const outlines = createOutlineReader(font);
-  const includedGlyphs = withComponents(outlines, used);
+  const readOutline = createOutlineReader(font);
+  const includedGlyphs = withComponents(readOutline, used);
   const count = font.getRequired('maxp').readUInt16BE(4);
   const loca = Buffer.alloc((count + 1) * 4);
   const chunks: Buffer[] = [];
@@ -50,7 +50,7 @@ export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
   for (let glyph = 0; glyph < count; glyph += 1) {
     loca.writeUInt32BE(offset, glyph * 4);
     if (!includedGlyphs.has(glyph)) continue;
-    const outline = outlines(glyph);
+    const outline = readOutline(glyph);
     const padding = -outline.length & 3;
     chunks.push(outline, Buffer.alloc(padding));
     offset += outline.length + padding;
@@ -79,10 +79,10 @@ function createOutlineReader(font: FontTables): (glyph: number) => Buffer {
 }
 
 /** Adds the glyphs that composite glyphs refer to. */
-function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<number>): Set<number> {
+function withComponents(readOutline: (glyph: number) => Buffer, used: Iterable<number>): Set<number> {
   const includedGlyphs = new Set<number>([0, ...used]);
   for (const glyph of includedGlyphs) {
-    const outline = outlines(glyph);
+    const outline = readOutline(glyph);
     if (outline.length === 0 || outline.readInt16BE(0) >= 0) continue;
     let at = 10;
     let flags: number;
@@ -90,7 +90,9 @@ function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<numb
       flags = outline.readUInt16BE(at);
       includedGlyphs.add(outline.readUInt16BE(at + 2)); // Iterating a Set also visits the entries added meanwhile.
       at += 4 + (flags & ARGS_ARE_WORDS ? 4 : 2);
-      at += flags & SCALE ? 2 : flags & TWO_SCALES ? 4 : flags & TWO_BY_TWO ? 8 : 0;
+      if (flags & SCALE) at += 2;
+      else if (flags & TWO_SCALES) at += 4;
+      else if (flags & TWO_BY_TWO) at += 8;
     } while (flags & MORE_COMPONENTS);
   }
   return includedGlyphs;

@@ -22,8 +22,8 @@ const INVISIBLE =
 /** Characters that attach to the preceding one and use its typeface. */
 const COMBINING = /\p{M}|\u200c|\u200d|[\u{1f3fb}-\u{1f3ff}]/u;
 const EMOJI = /\p{Emoji_Presentation}/u;
-const EMOJI_STYLE = '\ufe0f';
-const UNKNOWN = 0xfffd;
+const EMOJI_SELECTOR = '\ufe0f';
+const REPLACEMENT_CHARACTER = 0xfffd;
 
 /** `text` has a single style and level, and no line breaks. */
 export function shapeText(
@@ -43,24 +43,24 @@ export function shapeText(
   };
   for (let i = 0; i < text.length; ) {
     const codePoint = text.codePointAt(i)!;
-    const c = codePoint < 0x10000 ? text[i]! : text.slice(i, i + 2);
-    i += c.length;
+    const char = codePoint < 0x10000 ? text[i]! : text.slice(i, i + 2);
+    i += char.length;
     if (codePoint > 0x7e || codePoint < 0x20) {
-      if (INVISIBLE.test(c)) continue;
-      if (face !== null && COMBINING.test(c) && (codePoint < 0x300 || face.has(codePoint))) {
-        drawn += c;
-        original += c;
+      if (INVISIBLE.test(char)) continue;
+      if (face !== null && COMBINING.test(char) && (codePoint < 0x300 || face.has(codePoint))) {
+        drawn += char;
+        original += char;
         continue;
       }
     }
-    const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_STYLE || EMOJI.test(c));
-    const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : c;
+    const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_SELECTOR || EMOJI.test(char));
+    const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : char;
     let next = typefaces.findFace(plain.codePointAt(0)!, style, asEmoji);
     const isKnown = next !== null;
-    next ??= typefaces.findFace(UNKNOWN, style, false);
+    next ??= typefaces.findFace(REPLACEMENT_CHARACTER, style, false);
     if (next !== face) flushRun();
     face = next;
-    drawn += isKnown ? plain : String.fromCodePoint(UNKNOWN);
+    drawn += isKnown ? plain : String.fromCodePoint(REPLACEMENT_CHARACTER);
     original += plain;
   }
   flushRun();
@@ -75,10 +75,10 @@ function createRun(
   level: number,
 ): GlyphRun {
   const shaped = face.shape(text, level % 2 === 1);
-  const size = sizeOnPage(style);
+  const size = effectiveFontSize(style);
   return { kind: 'glyphs', face, style, shaped, text, original, level, width: shaped.width * size };
 }
 
 /** Superscripts and subscripts are smaller. */
-export const sizeOnPage = (style: TextStyle): number =>
+export const effectiveFontSize = (style: TextStyle): number =>
   style.rise === 0 ? style.sizePt : style.sizePt * 0.7;

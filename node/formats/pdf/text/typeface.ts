@@ -2,7 +2,7 @@
  * Selects and loads font files, shapes text with HarfBuzz and provides metrics. Lengths are in ems.
  *
  * The fonts are the Noto families from fontsource, split into slices by character range so that a message loads only
- * the few that it needs. Each character is drawn by the first family in ORDER that has it.
+ * the few that it needs. Each character is drawn by the first family in FAMILY_ORDER that has it.
  */
 import type { Buffer as NodeBuffer } from 'node:buffer';
 import { readFileSync } from 'node:fs';
@@ -53,10 +53,10 @@ const SCRIPTS = [
 const EAST_ASIA = ['noto-sans-sc', 'noto-sans-kr'];
 const SYMBOLS = ['noto-sans-symbols', 'noto-sans-symbols-2', 'noto-sans-math'];
 const EMOJI = 'noto-emoji';
-const ORDER = [...TEXT, ...SCRIPTS, 'noto-serif-tibetan', ...SYMBOLS, ...EAST_ASIA, EMOJI];
+const FAMILY_ORDER = [...TEXT, ...SCRIPTS, 'noto-serif-tibetan', ...SYMBOLS, ...EAST_ASIA, EMOJI];
 const KOREAN_FIRST = [...TEXT, 'noto-sans-kr'];
-const EMOJI_FIRST = [EMOJI, ...ORDER];
-const MONO_FIRST = ['noto-sans-mono', ...ORDER];
+const EMOJI_FIRST = [EMOJI, ...FAMILY_ORDER];
+const MONO_FIRST = ['noto-sans-mono', ...FAMILY_ORDER];
 
 const require = createRequire(import.meta.url);
 const families = new Map<string, Ranges>();
@@ -76,7 +76,7 @@ function familyOrder(codePoint: number, mono: boolean, asEmoji: boolean): readon
   if (mono) return MONO_FIRST;
   const isHangul =
     (codePoint >= 0xac00 && codePoint <= 0xd7ff) || (codePoint >= 0x1100 && codePoint <= 0x11ff);
-  return isHangul ? KOREAN_FIRST : ORDER;
+  return isHangul ? KOREAN_FIRST : FAMILY_ORDER;
 }
 
 /** Only the Latin, Greek and Cyrillic family has italics. The painter slants the others. */
@@ -124,7 +124,7 @@ export interface ShapedText {
 }
 
 /** The size of the cache of shaped words; enough for about a hundred messages. */
-const SHAPED_MAX = 20_000;
+const SHAPED_CACHE_ENTRIES_MAX = 20_000;
 /** Longer words are not worth caching. */
 const CACHED_CHARS_MAX = 40;
 
@@ -182,7 +182,7 @@ export class Typeface {
     if (cached !== undefined) return cached;
     const shaped = this.#shapeUncached(text, rightToLeft);
     if (text.length <= CACHED_CHARS_MAX) {
-      if (this.#shaped.size >= SHAPED_MAX) this.#shaped = new Map();
+      if (this.#shaped.size >= SHAPED_CACHE_ENTRIES_MAX) this.#shaped = new Map();
       this.#shaped.set(key, shaped);
     }
     return shaped;
@@ -217,13 +217,15 @@ export class Typeface {
 export class TypefaceCache {
   readonly #faces = new Map<string, Typeface>();
   /** By code point, one map for each of the sixteen combinations of style. */
-  readonly #chosen = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());
+  readonly #faceByCodePoint = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());
 
   /** Returns null if no typeface has the character. */
   findFace(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);
-    return memoised(this.#chosen[combination]!, codePoint, () => this.#choose(codePoint, style, asEmoji));
+    return memoised(this.#faceByCodePoint[combination]!, codePoint, () =>
+      this.#choose(codePoint, style, asEmoji),
+    );
   }
 
   #choose(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {

@@ -23,7 +23,7 @@ type XrefEntry = { readonly offset: number } | { readonly stream: number; readon
 export class PdfFile {
   readonly #security: PdfSecurity;
   readonly #xrefEntries: (XrefEntry | undefined)[] = [undefined];
-  #ready: Uint8Array[] = [];
+  #output: Uint8Array[] = [];
   #sizeBytes = 0;
   #pending: { readonly number: number; readonly text: string }[] = [];
 
@@ -93,8 +93,8 @@ export class PdfFile {
 
   /** Removes and returns the output so far. */
   take(): Uint8Array[] {
-    const ready = this.#ready;
-    this.#ready = [];
+    const ready = this.#output;
+    this.#output = [];
     return ready;
   }
 
@@ -148,10 +148,10 @@ export class PdfFile {
 
   /** §7.5.8.3: one row per object. */
   #buildXrefTable(): Buffer {
-    const row = 1 + OFFSET_BYTES + INDEX_BYTES;
-    const table = Buffer.alloc(this.#xrefEntries.length * row);
+    const rowBytes = 1 + OFFSET_BYTES + INDEX_BYTES;
+    const table = Buffer.alloc(this.#xrefEntries.length * rowBytes);
     this.#xrefEntries.forEach((entry, number) => {
-      const at = number * row;
+      const at = number * rowBytes;
       if (entry === undefined) {
         if (number > 0) throw new Error(`object ${number} was reserved and never written`);
         table.writeUIntBE(0xffff, at + 1 + OFFSET_BYTES, INDEX_BYTES);
@@ -204,7 +204,7 @@ export class PdfFile {
 
   #push(chunk: Uint8Array): void {
     this.#sizeBytes += chunk.length;
-    this.#ready.push(chunk);
+    this.#output.push(chunk);
   }
 }
 

@@ -114,7 +114,7 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
     return ref;
   };
   const top = write(root, treeRoot);
-  const numbers = [
+  const parentTreeEntries = [
     ...marks.flatMap((refs, page): PdfValue[] => [page, file.add(refs)]),
     ...annotations.sort(([a], [b]) => a - b).flat(),
     ...[...forms]
@@ -124,7 +124,7 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
   file.put(treeRoot, {
     Type: name('StructTreeRoot'),
     K: top,
-    ParentTree: { Nums: numbers },
+    ParentTree: { Nums: parentTreeEntries },
     ParentTreeNextKey: formKey(forms.size),
   });
   return treeRoot;

@@ -13,8 +13,8 @@ const CHUNK_BYTES = 16 * 1024 * 1024;
 const IDLE_TIMEOUT_MS = 60_000;
 
 export interface ArchiveCalls {
-  /** `at: 0` begins a new message. */
-  putArchived(request: { at: number; piece: Uint8Array }): Promise<null>;
+  /** `offset: 0` begins a new message. */
+  putArchived(request: { at: number; chunk: Uint8Array }): Promise<null>;
   /** `sizeBytes` is null if nothing was decrypted. */
   decryptArchived(
     request: Omit<ArchiveJob, 'archived'> & { sizeBytes: number },
@@ -39,14 +39,14 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
     decrypted = null;
     await stopping;
   }
-  const idleTimer = setTimeout(
-    () => (pool?.busy ? idleTimer.refresh() : void stop()),
-    IDLE_TIMEOUT_MS,
-  ).unref();
+  const idleTimer = setTimeout(() => {
+    if (pool?.runningJobs) idleTimer.refresh();
+    else void stop();
+  }, IDLE_TIMEOUT_MS).unref();
   const calls: ArchiveCalls = {
-    async putArchived({ at, piece }) {
+    async putArchived({ at, chunk }) {
       idleTimer.refresh();
-      chunks = [...(at === 0 ? [] : chunks), Buffer.from(piece)];
+      chunks = [...(at === 0 ? [] : chunks), Buffer.from(chunk)];
       return null;
     },
     async decryptArchived({ sizeBytes, ...job }) {
@@ -54,12 +54,12 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
       decrypted = null;
       if (archived.length !== sizeBytes) throw unavailableError('a piece of the message is missing');
       pool ??= createPool();
-      const result = await pool.run({ ...job, archived }, 'together');
+      const result = await pool.run({ ...job, archived }, 'shared');
       idleTimer.refresh();
       if (result.kind === 'later' && !result.isUncertain) throw unavailableError(result.reason);
       if (result.kind !== 'done')
         return { facts: { outcome: 'failed', notes: [result.reason] }, sizeBytes: null };
-      ({ decrypted } = result.report);
+      decrypted = result.report.decrypted;
       return { facts: result.report.facts, sizeBytes: decrypted?.length ?? null };
     },
     async getDecrypted({ at }) {
@@ -70,14 +70,14 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
   return { calls, stop };
 }
 
-/** The caller's side. Calls must not overlap. Of a result larger than `bytesMax`, only the facts are returned. */
+/** The caller's side. Calls must not overlap. A result larger than `bytesMax` is reported as failed. */
 export async function decryptInChunks(
   calls: ArchiveCalls,
   { archived, ...job }: ArchiveJob,
   bytesMax: number,
 ): Promise<ArchiveResult> {
   for (let offset = 0; offset === 0 || offset < archived.length; offset += CHUNK_BYTES)
-    await calls.putArchived({ at: offset, piece: archived.subarray(offset, offset + CHUNK_BYTES) });
+    await calls.putArchived({ at: offset, chunk: archived.subarray(offset, offset + CHUNK_BYTES) });
   const { facts, sizeBytes } = await calls.decryptArchived({ ...job, sizeBytes: archived.length });
   if (sizeBytes === null) return { facts, decrypted: null };
   if (sizeBytes > bytesMax)

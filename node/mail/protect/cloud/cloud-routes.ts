@@ -35,7 +35,7 @@ export function resolveCloudRouting(
     : { in: Object.fromEntries(mailboxes), out: outboundServer };
 }
 
-/** The organisation that owns the cloud mail server. */
+/** The organisation that owns the cloud mail server. The lookup takes an address, but uses only its domain. */
 export function findCloudOrganisation(models: Models, { server }: CloudOrigin): string | null {
   const domain = models.cloudServers.get(server)?.settings.domains[0];
   return domain === undefined ? null : models.users.findOrganisation(`x@${domain}`);

@@ -41,7 +41,7 @@ export interface UploadLinkPorts extends ContactPorts, Pick<ProtectContext, 'fee
 /** A retry returns the same links. Rejects with the event log's errors, which defers the message. */
 export async function issueUploadLinks(
   ports: UploadLinkPorts,
-  { spoolId, sender, recipients, subject, messageId, areAdded }: Request<MainPort['uploadLinks']>,
+  { spoolId, sender, recipients, subject, messageId, linksWereAdded }: Request<MainPort['uploadLinks']>,
 ): Promise<Result<MainPort['uploadLinks']>> {
   const { models, ledger } = ports;
   const key = await ports.pdfKeys.signInSecret({ purpose: 'links' });
@@ -79,7 +79,7 @@ export async function issueUploadLinks(
       language,
       to: sender,
       ...(messageId !== '' && { inReplyTo: messageId }),
-      content: uploadLinksNotice(language, { subject, date, areAdded, links }),
+      content: uploadLinksNotice(language, { subject, date, linksWereAdded, links }),
     });
   await catchUp(ports);
   return new Map(links.map(({ issuedTo, url }) => [issuedTo, uploadInvitation(language, { url, date })]));

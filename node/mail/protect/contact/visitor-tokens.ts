@@ -13,6 +13,7 @@ const tokenSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('permit'),
     ...parties,
+    /** Where the visitor wrote the message. */
     place: z.enum(['contact-page', 'upload-link']),
     name: z.string(),
     language: z.enum(LANGUAGES),

@@ -17,7 +17,7 @@ export interface ProtectContext extends SystemQueuePorts {
   readonly node: string;
   readonly hostname: string;
   readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
   readonly nowMs: () => number;
   /** If absent, the clock is trusted. */
   readonly clock?: ClockWatch;
@@ -41,7 +41,7 @@ export const getAddressLanguage = ({ users }: Pick<ReadModels, 'users'>, address
 export async function catchUp(
   ports: Pick<ProtectContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> },
 ): Promise<void> {
-  await ports.feed.reached((await ports.ledger.head()).position);
+  await ports.feed.waitForPosition((await ports.ledger.head()).position);
 }
 
 /** Decrypts a password or private key that is stored in the event log. */

@@ -71,7 +71,7 @@ export interface DirectoryFacts {
 
 export interface DirectoryCache extends UserDirectory {
   /** The facts from each directory that is queried for this address. Directories with an up-to-date list are not queried. */
-  factsByDirectory(address: string): readonly DirectoryFacts[];
+  listFactsByDirectory(address: string): readonly DirectoryFacts[];
 }
 
 export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCachePorts): DirectoryCache {
@@ -81,10 +81,10 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   function getState(settings: DirectorySettings): DirectoryState {
     const existing = states.get(settings);
     if (existing) return existing;
-    const query = createBatcher(BATCH_SIZE_MAX, (addresses) => queryDirectory(settings, created, addresses));
-    const created: DirectoryState = { cache: boundedCache(ENTRIES_MAX), outage: null, server: null, query };
-    states.set(settings, created);
-    return created;
+    const query = createBatcher(BATCH_SIZE_MAX, (addresses) => queryDirectory(settings, newState, addresses));
+    const newState: DirectoryState = { cache: boundedCache(ENTRIES_MAX), outage: null, server: null, query };
+    states.set(settings, newState);
+    return newState;
   }
 
   const isUnavailable = ({ outage }: DirectoryState): boolean => outage !== null && outage.untilMs > nowMs();
@@ -94,7 +94,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     addressKey(models.keyAssignments.listAddressVariants(address).at(-1) ?? address);
 
   /** The time until which this directory's synchronised list was accurate for the address; null if the address is not in it. */
-  function listedUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
+  function getListValidUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
     const name = entryKey(models.directory.findEntryName(address) ?? address);
     if (!isStarted || !models.directory.list(settings.peopleList)?.entries.has(name)) return null;
     if (condition.kind === 'well') return Number.POSITIVE_INFINITY;
@@ -106,32 +106,32 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   ): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
     return models.directories.all().flatMap((directory) => {
       const { lookup } = directory.settings;
-      if (!lookup || listedUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
+      if (!lookup || getListValidUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
       const isKnown = models.users.findDomain(address) !== null || isLookupPartner(lookup, address);
       return isKnown ? [{ directory, lookup }] : [];
     });
   }
 
-  function cachedFacts(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
+  function getCachedFacts(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
     const { settings } = directory;
     const state = getState(settings);
     const cached = state.cache.get(address);
-    const listedUntilMs = listedUntil(directory, address);
+    const listValidUntilMs = getListValidUntil(directory, address);
     const isDown = isUnavailable(state);
     const ttlMs = lookup.answerMinutes * MINUTE_MS;
     const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * HOUR_MS) : ttlMs;
-    const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listedUntilMs ?? 0) < validMs;
-    const unknown = {
+    const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listValidUntilMs ?? 0) < validMs;
+    const pendingLookup = {
       addresses: [address],
       because: isDown ? ('silent' as const) : ('not-asked' as const),
       directory: settings.name,
       otherwise: lookup.otherwise,
       waitMs: lookup.waitMinutes * MINUTE_MS,
-      ...(listedUntilMs !== null && { isOld: true as const }),
+      ...(listValidUntilMs !== null && { isOld: true as const }),
     };
     return {
       directory: settings.name,
-      facts: isValid ? (cached?.facts ?? UNLISTED) : { ...UNLISTED, unknown },
+      facts: isValid ? (cached?.facts ?? UNLISTED) : { ...UNLISTED, unknown: pendingLookup },
       atMs: cached?.atMs ?? null,
       outage: isDown ? (state.outage?.reason ?? '') : '',
     };
@@ -165,17 +165,17 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     state.outage = { untilMs: nowMs() + BACKOFF_MS, reason };
   }
 
-  const factsByDirectory = (rawAddress: string, isVisible?: ListFilter): DirectoryFacts[] => {
+  const listFactsByDirectory = (rawAddress: string, isVisible?: ListFilter): DirectoryFacts[] => {
     const address = lookupKey(rawAddress);
     return findDirectories(address)
       .filter(({ directory }) => isVisible?.(directory.settings.peopleList) ?? true)
-      .map(({ directory, lookup }) => cachedFacts(directory, lookup, address));
+      .map(({ directory, lookup }) => getCachedFacts(directory, lookup, address));
   };
 
   return {
-    factsByDirectory,
+    listFactsByDirectory,
     getUserFacts: (address, isVisible) =>
-      factsByDirectory(address, isVisible)
+      listFactsByDirectory(address, isVisible)
         .map(({ facts }) => facts)
         .reduce(
           mergeFacts,
@@ -186,7 +186,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
       for (const address of new Set(addresses.map(lookupKey)))
         for (const { directory, lookup } of findDirectories(address)) {
           const { settings } = directory;
-          if (cachedFacts(directory, lookup, address).facts.unknown?.because === 'not-asked')
+          if (getCachedFacts(directory, lookup, address).facts.unknown?.because === 'not-asked')
             addressesByDirectory.set(settings, [...(addressesByDirectory.get(settings) ?? []), address]);
         }
       const queries = Promise.all(

@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
-import { attributeName, DIRECTORY_ATTRIBUTES, standardAttribute } from '#domain/users/attribute-names.ts';
+import { attributeName, DIRECTORY_ATTRIBUTES, findStandardAttribute } from '#domain/users/attribute-names.ts';
 import {
   commonName,
   normaliseDn,
@@ -16,7 +16,7 @@ import {
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { extractDomainDn, resolveSearchBase } from '#node/platform/fetch/directory-base.ts';
-import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
+import { escapeFilterValue } from '#node/platform/fetch/escape-filter-value.ts';
 import type {
   DirectoryEntry,
   DirectoryResult,
@@ -86,7 +86,7 @@ export async function lookUpUsers(
       scope: 'sub',
       filter,
       attributes,
-      inPages: true,
+      usePaging: true,
     });
   let groupBase = extractDomainDn(base);
   const searchGroups = async (filter: string, attributes: readonly string[]) => {
@@ -149,7 +149,7 @@ function extractAttributes(entry: DirectoryEntry, columns: readonly string[]): U
   const results = new Map<string, string[]>();
   for (const ldapName of Object.keys(entry.attributes)) {
     const column = columns.find((candidate) => candidate.toLowerCase() === ldapName);
-    if (column === undefined && standardAttribute(ldapName) === null) continue;
+    if (column === undefined && findStandardAttribute(ldapName) === null) continue;
     const name = attributeName(column ?? ldapName);
     const values = attributeValues(entry, ldapName).flatMap(parseCellValues);
     if (values.length > 0) results.set(name, [...new Set([...(results.get(name) ?? []), ...values])]);

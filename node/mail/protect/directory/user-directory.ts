@@ -39,7 +39,7 @@ export function mergeFacts(a: UserFacts, b: UserFacts): UserFacts {
   const names = new Set([...Object.keys(a.attributes), ...Object.keys(b.attributes)]);
   const attributeValues = ({ attributes }: UserFacts, name: string): readonly string[] =>
     Object.hasOwn(attributes, name) ? (attributes[name] ?? []) : [];
-  const unknown = mergeUnknown(a.unknown, b.unknown);
+  const unknown = mergePendingLookups(a.unknown, b.unknown);
   return {
     attributes: Object.fromEntries(
       [...names].map((name) => [
@@ -52,8 +52,8 @@ export function mergeFacts(a: UserFacts, b: UserFacts): UserFacts {
   };
 }
 
-/** Merges two unknown states into the safer one. A pending lookup takes precedence. */
-function mergeUnknown(
+/** Merges two pending lookups into the stricter one. A lookup that has not started yet takes precedence. */
+function mergePendingLookups(
   a: PendingDirectoryLookup | undefined,
   b: PendingDirectoryLookup | undefined,
 ): PendingDirectoryLookup | undefined {

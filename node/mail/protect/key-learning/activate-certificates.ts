@@ -23,7 +23,7 @@ import { importReason } from './pending-keys.ts';
 import { type ImportPathPorts, importPath } from './store-certificate.ts';
 
 const POLL_MS = 1000;
-const CHECKS_PER_TURN = 20; // Each verifies a few signatures on the main thread.
+const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.
 
 interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
   readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates'>;
@@ -33,7 +33,7 @@ interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
 
 export interface CertificateActivation {
   /** `chain` starts with the certificate to encrypt to. */
-  keepInactive(announced: SignerAnnouncement, chain: readonly X509Certificate[]): void;
+  keepInactive(announcement: SignerAnnouncement, chain: readonly X509Certificate[]): void;
   /** Activates these recipients' certificates now, so that a message does not overtake the job. */
   activateFor(addresses: readonly string[]): Promise<void>;
   readonly job: Job;
@@ -109,7 +109,7 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
     const { revision } = validator;
     for (const [index, entry] of entries.filter((item) => !isChecked(item, revision)).entries()) {
       if (signal.aborted) return;
-      if (index % CHECKS_PER_TURN === 0) await nextTurn();
+      if (index % CHECKS_PER_TICK === 0) await nextTurn();
       await check(entry);
     }
   }
@@ -123,8 +123,8 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
   }
 
   return {
-    keepInactive(announced, chain) {
-      const entry = toInactiveCertificate(announced, chain, nowMs());
+    keepInactive(announcement, chain) {
+      const entry = toInactiveCertificate(announcement, chain, nowMs());
       if (entry && !inactive.add(entry))
         log.warn({ address: entry.address }, 'no room for a certificate from an untrusted CA');
     },

@@ -23,7 +23,7 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
 type LearnCommand = Extract<PartnerCommand, { type: 'LearnCapabilities' }>;
 
 /** The caller must have verified that the signature is valid and that the signer is the sender. */
-export type CapabilityLearner = (announced: {
+export type CapabilityLearner = (announcement: {
   readonly address: string;
   readonly capabilities: readonly Capability[];
   /** SHA-256 of the signer's certificate. */
@@ -31,8 +31,8 @@ export type CapabilityLearner = (announced: {
   readonly signedAtMs: number | null;
 }) => Promise<void>;
 
-export const toStoredCapabilities = (announced: readonly AlgorithmIdentifier[]): Capability[] =>
-  announced.map(({ oid, parameters }) => ({
+export const toStoredCapabilities = (algorithms: readonly AlgorithmIdentifier[]): Capability[] =>
+  algorithms.map(({ oid, parameters }) => ({
     oid,
     parameters: parameters === null ? null : toBase64Url(parameters),
   }));
@@ -47,7 +47,7 @@ export function createCapabilityLearner(ports: LearnPorts): CapabilityLearner {
     const meta = nodeMeta(node, randomUUID(), 'announced in a signed message', command.at);
     const result = await outbox.record({ of: 'partner', command, meta });
     const key = addressKey(command.address);
-    if (result === 'waits') pending.set(key, announcementKey(command));
+    if (result === 'buffered') pending.set(key, announcementKey(command));
     if (result !== 'recorded') return;
     pending.delete(key);
     await catchUp({ ledger, feed });

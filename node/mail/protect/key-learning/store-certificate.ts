@@ -20,7 +20,7 @@ import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
 
-export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
+export type AnnouncementHandler = (announcement: SignerAnnouncement) => void;
 
 export interface ImportPathPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
@@ -30,7 +30,7 @@ export interface ImportPathPorts extends Pick<ProtectContext, 'node' | 'models' 
 interface ImportPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
   readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly pendingImports: PendingKeys;
-  readonly keepInactive: (announced: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
+  readonly keepInactive: (announcement: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
 }
 
 /** Imports the new certificates on a path. Returns false if the event log is not writable. */
@@ -58,14 +58,14 @@ export async function importPath(
 export function createCertificateImporter(ports: ImportPorts): AnnouncementHandler {
   const { models, validator, pendingImports, log } = ports;
 
-  async function store(announced: SignerAnnouncement): Promise<void> {
-    const { address, replyCertificate, isAttached = false, mail } = announced;
+  async function store(announcement: SignerAnnouncement): Promise<void> {
+    const { address, replyCertificate, isAttached = false, mail } = announcement;
     if (replyCertificate === null) return;
     const { path, problem, unknownChain } = await validator.buildEncryptionPath(
       replyCertificate.certificate,
       replyCertificate.others,
     );
-    if (unknownChain) return ports.keepInactive(announced, unknownChain);
+    if (unknownChain) return ports.keepInactive(announcement, unknownChain);
     const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
@@ -73,15 +73,16 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
     log.info({ address, mail: mail.spoolId }, 'imported the certificate of an external user');
   }
 
-  return (announced) => {
-    const { address, replyCertificate } = announced;
+  return (announcement) => {
+    const { address, replyCertificate } = announcement;
     // Our own users have our certificates. An incoming message with their valid signature has merely come back.
     if (replyCertificate === null || models.users.findDomain(address) !== null) return;
     const { sha256 } = readCertificateCached(replyCertificate.certificate);
     if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
     // Anyone can send an attached or untrusted certificate, so those must not delay mail.
-    const keys = announced.isAttached || announced.untrustedSigner ? [sha256] : [sha256, signerKey(address)];
-    const pending: Promise<void> = store(announced)
+    const keys =
+      announcement.isAttached || announcement.untrustedSigner ? [sha256] : [sha256, signerKey(address)];
+    const pending: Promise<void> = store(announcement)
       .catch((error: Error) =>
         log.warn({ error: error.message, address }, 'cannot import the certificate from a signed message'),
       )

@@ -68,7 +68,9 @@ async function storeCertificate(
   const { models, validator } = ports;
   const leaf = readCertificateCached(der);
   const facts = toCertificateFacts(leaf, null);
-  const hasAddress = facts.addresses.some((certified) => addressKey(certified) === addressKey(address));
+  const hasAddress = facts.addresses.some(
+    (certificateAddress) => addressKey(certificateAddress) === addressKey(address),
+  );
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
   const { path, problem, isIssuerUnavailable } = await validator.buildEncryptionPath(der, certificates);
   // Revocation is checked again for each message, which is deferred while the status is unknown.
@@ -76,7 +78,7 @@ async function storeCertificate(
   // A trusted source makes up for a missing path, but only for this one address and never against an explicit trust
   // decision.
   const isVouchedFor = source.vouches && problem === 'not-trusted' && facts.addresses.length === 1;
-  // While its CA cannot be reached it is kept without a path: messages wait, and each attempt validates it again.
+  // If the CA is unreachable, the certificate is stored without a path. Messages wait, and each retry validates it.
   if (!hasValidPath && !isVouchedFor && !isIssuerUnavailable) return;
   const toImport = hasValidPath && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor is already stored.
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));

@@ -34,7 +34,7 @@ export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKe
   const { models, outbox, pendingImports, node, log, nowMs } = ports;
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
   const countUnreviewed = (): number =>
-    models.partnerKeys.untrusted().filter((key) => !models.partners.hasPinned(key)).length;
+    models.partnerKeys.listUntrusted().filter((key) => !models.partners.hasPinned(key)).length;
 
   /** Why a new key is not imported; null if it is. */
   function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
@@ -71,7 +71,7 @@ export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKe
       return;
     }
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
-    const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.zero);
+    const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.initialState);
     if (decision.kind === 'refused' || decision.events.length === 0) return;
     const reason = importReason(mail, signed ? 'with the signed message' : 'with the message');
     const meta = nodeMeta(node, randomUUID(), reason, at);

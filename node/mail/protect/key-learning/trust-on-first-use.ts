@@ -32,7 +32,7 @@ import { buildImportCommand } from './store-certificate.ts';
 /** Anyone with a domain can create addresses and keys, so each gateway limits what it records in a day. */
 export const PER_DOMAIN_MAX = 200;
 const PER_DAY_MAX = 2_000;
-const CHANGED_MAX = 3; // Certificates of one address that await review.
+const AWAITING_REVIEW_MAX = 3; // Certificates of one address that await review.
 
 interface FirstUsePorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly validator: EncryptionValidator;
@@ -86,7 +86,7 @@ async function decide(
   };
   if (obstacle === 'changed' && candidate.importForReview) {
     const awaitingReview = models.certificates.listByAddress(address).filter(isAwaitingReview);
-    if (awaitingReview.length >= CHANGED_MAX || !takeQuota()) return 'rate-limited';
+    if (awaitingReview.length >= AWAITING_REVIEW_MAX || !takeQuota()) return 'rate-limited';
     await record(candidate.importForReview);
   }
   if (obstacle) return obstacle;
@@ -139,10 +139,10 @@ function toCandidate(
   if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
     return 'unusable';
   // It would count as a certificate of those addresses too, and conflict with their real ones.
-  if (facts.addresses.some((certified) => addressKey(certified) !== addressKey(address)))
+  if (facts.addresses.some((certificateAddress) => addressKey(certificateAddress) !== addressKey(address)))
     return 'other-addresses';
   const command = buildImportCommand(models, facts, 'first-use', at);
-  if (certificateDecider.decide(command, certificateDecider.zero).kind === 'refused')
+  if (certificateDecider.decide(command, certificateDecider.initialState).kind === 'refused')
     return 'other-addresses';
   const isNew = isNewCertificate(models.certificates.get(facts.sha256));
   const hasSameKey = (known: KnownCertificate): boolean =>
@@ -170,14 +170,14 @@ async function findObstacle(
   { hasSameKey }: Candidate,
 ): Promise<FirstUseOutcome | null> {
   const names = models.keyAssignments.listAddressVariants(address);
-  const earlier = names.flatMap((name) => [
+  const knownTechnologies = names.flatMap((name) => [
     ...models.certificates.listByAddress(name).flatMap((known) => (hasSameKey(known) ? [] : ['smime'])),
     ...models.partnerKeys
       .listByAddress(name)
       .flatMap(({ status }) => (status === 'untrusted' ? [] : ['openpgp'])),
     ...(models.partners.pinnedKey(name)?.split('/', 1) ?? []),
   ]);
-  if (earlier.includes(key.technology)) return 'changed';
+  if (knownTechnologies.includes(key.technology)) return 'changed';
   const certificate = await findEncryptionCertificate(models, address, validator, nowMs());
   if (
     certificate.found ||
@@ -186,7 +186,7 @@ async function findObstacle(
   )
     return 'has-key';
   if (findDiscoveredDomain(models, address)?.accepted.keys.length) return 'has-key';
-  if (earlier.length > 0) return 'changed';
+  if (knownTechnologies.length > 0) return 'changed';
   return hasPassword(models, new Set(names.map(addressKey))) ? 'has-password' : null;
 }
 

@@ -54,25 +54,25 @@ async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const rows = listExpiries(ports, nowMs, nowMs + PARTNER_WARNING_MS).filter(
     ({ endsAtMs }) => endsAtMs > nowMs,
   );
-  const local = filterNeedingAction(rows, nowMs);
-  const partners = rows.filter((row) => row.what.startsWith('partner-'));
+  const ownRows = filterNeedingAction(rows, nowMs);
+  const partnerRows = rows.filter((row) => row.what.startsWith('partner-'));
   // In the stored events, `thing` identifies an expiring item.
-  const items = [...local, ...partners].map((row) => ({ thing: itemKey(row), endsAt: row.endsAtMs }));
-  const command = { type: 'TellEndings' as const, things: items, at: nowMs };
+  const items = [...ownRows, ...partnerRows].map((row) => ({ thing: itemKey(row), endsAt: row.endsAtMs }));
+  const command = { type: 'RecordExpiryNotices' as const, things: items, at: nowMs };
   const meta = nodeMeta(settings.node, `endings|${settings.node}|${nowMs}`, 'it expires soon', nowMs);
   const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
   const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
   if (recorded.length === 0) return;
   const newlyRecorded = new Set(recorded.map((item) => item.thing));
   const isNewlyRecorded = (row: ExpiryRow): boolean => newlyRecorded.has(itemKey(row));
-  await sendExpiryReport(ports, to, local.filter(isNewlyRecorded), partners.filter(isNewlyRecorded));
+  await sendExpiryReport(ports, to, ownRows.filter(isNewlyRecorded), partnerRows.filter(isNewlyRecorded));
 }
 
 async function sendExpiryReport(
   ports: NoticePorts,
   to: string,
-  local: readonly ExpiryRow[],
-  partners: readonly ExpiryRow[],
+  ownRows: readonly ExpiryRow[],
+  partnerRows: readonly ExpiryRow[],
 ): Promise<void> {
   const t = noticeTexts(getAddressLanguage(ports.models, to));
   const section = (title: string, rows: readonly ExpiryRow[]): string[] => {
@@ -83,10 +83,10 @@ async function sendExpiryReport(
   };
   await sendInternalNotice(ports, {
     to,
-    subject: t('expiryReport.subject', { count: local.length + partners.length }),
+    subject: t('expiryReport.subject', { count: ownRows.length + partnerRows.length }),
     lines: [
-      ...section(t('expiryReport.own'), local),
-      ...section(t('expiryReport.partners'), partners),
+      ...section(t('expiryReport.own'), ownRows),
+      ...section(t('expiryReport.partners'), partnerRows),
       t('expiryReport.action'),
     ],
   });
@@ -115,7 +115,7 @@ async function notifyOwners(ports: NoticePorts): Promise<void> {
     .filter((row) => needsOwnerAction(row, models))
     .flatMap((row) => toExpiringItem(row, at));
   if (items.length === 0) return;
-  const command = { type: 'TellOwners' as const, things: items, at };
+  const command = { type: 'RecordOwnerNotices' as const, things: items, at };
   const meta = nodeMeta(settings.node, `owners|${settings.node}|${at}`, 'it expires soon', at);
   const result = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
   const recorded =

@@ -5,11 +5,11 @@ import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partner
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { withScreenLogo } from '#node/partners/page-kit/branding.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { recentCorrespondence } from './recent-senders.ts';
+import { getRecentCorrespondence } from './recent-senders.ts';
 
 export type LetterheadModels = Pick<ReadModels, 'users' | 'pdf' | 'notices'>;
 
-/** That of the sender's mail domain, or of the recipient's if the gateway writes in its own name. */
+/** Returns the letterhead of the sender's mail domain, or the recipient's if the gateway itself is the sender. */
 export function findLetterhead(
   { users, pdf, notices }: LetterheadModels,
   { from, to, language }: Pick<Notice, 'from' | 'to' | 'language'>,
@@ -28,6 +28,6 @@ export const findSenderName = (
   address: string,
   recipient = '',
 ): string =>
-  recentCorrespondence(address, recipient)?.fromName ??
+  getRecentCorrespondence(address, recipient)?.fromName ??
   toSafeDisplayName(users.findEnrolled(address)?.name) ??
   address;

@@ -12,9 +12,9 @@ const recent = boundedCache<Correspondence>(PAIRS_MAX);
 
 const cacheKey = (from: string, to: string): string => `${addressKey(from)} ${addressKey(to)}`;
 
-export function rememberCorrespondence(latest: Correspondence): void {
-  recent.set(cacheKey(latest.from, latest.to), latest);
+export function rememberCorrespondence(correspondence: Correspondence): void {
+  recent.set(cacheKey(correspondence.from, correspondence.to), correspondence);
 }
 
-export const recentCorrespondence = (from: string, to: string): Correspondence | undefined =>
+export const getRecentCorrespondence = (from: string, to: string): Correspondence | undefined =>
   recent.get(cacheKey(from, to));

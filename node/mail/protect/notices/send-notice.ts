@@ -12,7 +12,7 @@ import type { TracedNotice } from '#node/storage/trace/notice-trace.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { getAddressLanguage } from '../context/context.ts';
 import { findLetterhead, type LetterheadModels } from './letterhead.ts';
-import { recentCorrespondence } from './recent-senders.ts';
+import { getRecentCorrespondence } from './recent-senders.ts';
 import { createSystemMailWriter, type SystemMail, type WriteSystemMail } from './system-mail.ts';
 
 export interface NoticeRequest
@@ -23,13 +23,13 @@ export interface NoticeRequest
   /** A delivery failure bounces to `from`. By default, there is no bounce. */
   readonly bounces?: boolean;
   /**
-   * Signs it for `from` as the message's rule did, or, where that rule is no longer known, if all rules that deliver by
-   * this method sign.
+   * How to sign the email for `from`. A delivery method means: as the original message's rule did. If that rule is
+   * no longer known, the email is signed only if all rules that use this method sign.
    */
-  readonly signLike?: NoticeSigning | 'webmail' | 'pdf' | undefined;
+  readonly signing?: NoticeSigning | 'webmail' | 'pdf' | undefined;
   /** The Message-ID of the message that it refers to. */
   readonly inReplyTo?: string | undefined;
-  /** Gives it a trace of its own. By default, that names the email's sender and recipient. */
+  /** If set, the email gets its own message trace. Sender and recipient default to those of the email. */
   readonly traced?: Pick<TracedNotice, 'purpose'> & Partial<TracedNotice>;
   /** Replaces the saved letterhead, to test a draft. */
   readonly letterhead?: Letterhead;
@@ -52,19 +52,20 @@ export function buildNoticeMessage(
   { models, hostname, nowMs }: NoticePorts,
   request: NoticeRequest,
 ): SystemMail {
-  const { id, spoolId, expiresAtMs, to, bounces, signLike, inReplyTo } = request;
+  const { id, spoolId, expiresAtMs, to, bounces, signing, inReplyTo } = request;
   const { users, policy } = models;
   const requestedFrom =
     request.from ?? `MAILER-DAEMON@${reportDomain(to, hostname, users.findOrganisation(to))}`;
   // The user who opened a webmail account may have been erased since.
   const from = isPseudonym(requestedFrom) ? `postmaster@${domainOf(requestedFrom)}` : requestedFrom;
   const letterhead = request.letterhead ?? findLetterhead(models, { ...request, from });
-  const recent = recentCorrespondence(from, to);
+  const recent = getRecentCorrespondence(from, to);
   const fromName = toSafeDisplayName(request.fromName ?? recent?.fromName ?? users.findEnrolled(from)?.name);
   const toName = toSafeDisplayName(request.toName ?? recent?.toName);
   const ruleSet = policy.getEffective(users.findOrganisation(from) ?? FIRST_ORGANISATION)?.book;
-  const sign =
-    typeof signLike !== 'string' ? signLike : recent ? recent.sign : findNoticeSigning(ruleSet, signLike);
+  const resolveSigning = (method: 'webmail' | 'pdf') =>
+    recent ? recent.sign : findNoticeSigning(ruleSet, method);
+  const sign = typeof signing === 'string' ? resolveSigning(signing) : signing;
   const isInvitation = request.kind === 'webmailInvitation' || request.kind === 'pdfInvitation';
   const isInternal = request.from === undefined && users.findDomain(to) !== null;
   // With the null sender, SPF would check the gateway's host name, and DMARC would fail for a domain without DKIM keys.

@@ -34,13 +34,13 @@ import type { Change } from './merge-rule.ts';
 
 const POLL_MS = 1000;
 const CATCH_UP_POLL_MS = 50;
-const FAILING_MS_MAX = 60_000; // Outlasts a restart of `keys` or `ledger`.
+const MERGE_RETRY_TIMEOUT_MS = 60_000; // Outlasts a restart of `keys` or `ledger`.
 const MERGED_LOG_MESSAGE = 'merged the offline journal into the event log';
 
 export interface ForkPorts extends MergePorts {
   readonly ledger: LedgerPort;
   /** Must not have gone past the journal's base. */
-  readonly feed: Pick<ModelsFeed, 'fork' | 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'fork' | 'waitForPosition'>;
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
@@ -62,7 +62,7 @@ export async function createForkingLedger(
   /** Orders offline appends and the end of the fork. */
   const forkLock = new Lock();
   let fork: Fork | null = null;
-  /** What is known to be merged: changes by the id of their first event, and data keys by subject. */
+  /** Already merged: changes by the id of their first event, and data keys by subject. */
   const merged = new Set<string>();
   /** Since when the fork's merge has been failing although there is a majority. */
   let failingSinceMs: number | null = null;
@@ -98,10 +98,10 @@ export async function createForkingLedger(
   }
 
   /** Returns null if the gateway is not offline after all. */
-  async function appendOffline(change: Change, expect: ExpectedVersion): Promise<AppendResult | null> {
+  async function appendOffline(change: Change, expected: ExpectedVersion): Promise<AppendResult | null> {
     if (!fork) {
       if (!(await offline.status()).active) return null;
-      await feed.reached((await ledger.head()).position);
+      await feed.waitForPosition((await ledger.head()).position);
       fork = openFork();
       log.warn(
         { position: String(fork.models.base) },
@@ -111,8 +111,8 @@ export async function createForkingLedger(
     const { base } = fork.models;
     if (fork.ids.has(change[0].id)) return { first: base, last: base, repeated: true };
     if (
-      expect !== 'any' &&
-      ('head' in expect || expect.version !== (await readFork(fork, expect.stream)).length)
+      expected !== 'any' &&
+      ('head' in expected || expected.version !== (await readFork(fork, expected.stream)).length)
     )
       throw new LogError('version-conflict', 'the stream has changed');
     const commit = await prepare(fork, change);
@@ -121,7 +121,7 @@ export async function createForkingLedger(
     return { first: base, last: base, repeated: false };
   }
 
-  const append: LedgerPort['append'] = async (batch, expect) => {
+  const append: LedgerPort['append'] = async (batch, expected) => {
     const change = batch as Change;
     const rule = batch.length > 0 ? rules.find((candidate) => candidate.accepts(change)) : undefined;
     const share = rule?.journalShare?.(change) ?? Number.POSITIVE_INFINITY;
@@ -129,14 +129,14 @@ export async function createForkingLedger(
     const tryOffline = async (): Promise<AppendResult | null> => {
       if (!fork && !(await offline.status()).active) return null;
       if (!isMergeable) throw new LogError('no-quorum', 'this change needs a majority');
-      return forkLock.run(() => appendOffline(change, expect));
+      return forkLock.run(() => appendOffline(change, expected));
     };
     try {
-      return (await tryOffline()) ?? (await ledger.append(batch, expect));
+      return (await tryOffline()) ?? (await ledger.append(batch, expected));
     } catch (error) {
       // The majority was lost during the append. If it was recorded after all, the merge finds its ids.
-      const result =
-        isMergeable && ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '') && (await tryOffline());
+      const hasLostQuorum = ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
+      const result = isMergeable && hasLostQuorum ? await tryOffline() : null;
       if (!result) throw error;
       return result;
     }
@@ -157,7 +157,9 @@ export async function createForkingLedger(
     while ((await ledger.head()).position < position) await sleep(CATCH_UP_POLL_MS, undefined, { signal });
     await runAll([
       ...archived.map((entry) => () => mergeArchived(entry, signal)),
-      async () => (snapshot || fork) && mergeFork(snapshot, signal),
+      async () => {
+        if (snapshot || fork) await mergeFork(snapshot, signal);
+      },
     ]);
   }
 
@@ -173,19 +175,19 @@ export async function createForkingLedger(
       // Most of the work is done while new changes are still accepted.
       if (snapshot) await mergeChanges(ports, snapshot, merged, signal);
       await forkLock.run(async () => {
-        const complete = await offline.read();
-        if (complete) {
-          await mergeChanges(ports, complete, merged, signal);
-          await recordMerge(ports, complete);
+        const finalJournal = await offline.read();
+        if (finalJournal) {
+          await mergeChanges(ports, finalJournal, merged, signal);
+          await recordMerge(ports, finalJournal);
           // `keys` may have added a data key since.
-          if (await offline.clear(complete.changes.length + complete.dataKeys.length))
-            log.info({ changes: complete.changes.length }, MERGED_LOG_MESSAGE);
+          if (await offline.clear(finalJournal.changes.length + finalJournal.dataKeys.length))
+            log.info({ changes: finalJournal.changes.length }, MERGED_LOG_MESSAGE);
         }
         await endFork();
       });
     } catch (error) {
       failingSinceMs ??= nowMs();
-      if (signal.aborted || Math.abs(nowMs() - failingSinceMs) < FAILING_MS_MAX) throw error;
+      if (signal.aborted || Math.abs(nowMs() - failingSinceMs) < MERGE_RETRY_TIMEOUT_MS) throw error;
       await forkLock.run(endFork);
       log.warn({ error: (error as Error).message }, 'cannot merge the offline journal: set aside to retry');
     }

@@ -34,7 +34,7 @@ export async function mergeChanges(
 ): Promise<void> {
   const log = createMergeLog(ports, journal);
   // Data keys go first, so that no gateway sees a secret that it cannot decrypt.
-  await settleDataKeys(ports, journal, log, merged);
+  await replicateDataKeys(ports, journal, log, merged);
   for (const change of journal.changes as readonly Change[]) {
     if (merged.has(change[0].id)) continue;
     signal.throwIfAborted();
@@ -53,7 +53,7 @@ export async function recordMerge(ports: MergePorts, journal: OfflineJournal): P
   // An erasure may have begun during the merge.
   for (const key of journal.dataKeys)
     if (await isOwnerErased(key, log))
-      await keys.eraseDataKey({ subject: key.subject, keyIds: sealedKeyIds(journal, key) });
+      await keys.eraseDataKey({ subject: key.subject, keyIds: listSealedKeyIds(journal, key) });
   const { base, changes } = journal;
   const last = changes.at(-1)?.[0];
   if (!last) return;
@@ -68,7 +68,7 @@ export async function recordMerge(ports: MergePorts, journal: OfflineJournal): P
   );
 }
 
-async function settleDataKeys(
+async function replicateDataKeys(
   { keys }: MergePorts,
   { dataKeys }: OfflineJournal,
   log: MergeLog,
@@ -85,7 +85,7 @@ const isOwnerErased = ({ owner }: OfflineDataKey, log: MergeLog): Promise<boolea
   log.isErased(owner.slice(owner.indexOf('/') + 1));
 
 /** The private keys that a data key seals. */
-function sealedKeyIds({ changes }: OfflineJournal, { subject }: OfflineDataKey): string[] {
+function listSealedKeyIds({ changes }: OfflineJournal, { subject }: OfflineDataKey): string[] {
   return changes.flat().flatMap(({ kind, payload }) => {
     if (kind !== 'KeyGenerated') return [];
     const { keyId, secret } = parseCanonicalJson(payload) as { keyId: string; secret?: { subject: string } };
@@ -129,13 +129,13 @@ function createMergeLog({ ledger, node, nowMs }: MergePorts, journal: OfflineJou
     (await ledger.readStream(stream)).filter(isUnseen);
   // A completed erasure has left its address's stream, and is known only by its digests.
   const pseudonyms: Pseudonym[] = [];
-  let next = base + 1n;
+  let nextPosition = base + 1n;
   async function loadConcurrentErasures(): Promise<PseudonymIndex<Pseudonym>> {
     for (;;) {
-      const events = await ledger.read(next, PAGE_EVENTS);
+      const events = await ledger.read(nextPosition, PAGE_EVENTS);
       if (events.length === 0) break;
       pseudonyms.push(...events.flatMap(extractPseudonyms));
-      next = events.at(-1)!.position + 1n;
+      nextPosition = events.at(-1)!.position + 1n;
     }
     return new PseudonymIndex(pseudonyms);
   }

@@ -109,13 +109,7 @@ const userAddress = (change: Change): string => change[0].stream.slice(userStrea
  */
 async function findConcurrentRevocation(change: Change, log: MergeLog): Promise<RevocationReason | null> {
   for (const event of decodeAll<UserEvent>(userDecider, await log.read(change[0].stream))) {
-    const streams =
-      event.type === SMIME_PROVISIONED
-        ? listSmimeKeys(event.smime).map(({ certificate }) => certificateStream(certificate))
-        : event.type === OPENPGP_PROVISIONED
-          ? [keyStream(event.openPgp.keyId)]
-          : [];
-    for (const stream of streams) {
+    for (const stream of listProvisionedStreams(event)) {
       const events = await log.concurrentEvents(stream);
       for (const revoked of decodeAll<CertificateEvent>(certificateDecider, events))
         if (
@@ -134,6 +128,13 @@ async function findConcurrentRevocation(change: Change, log: MergeLog): Promise<
     }
   }
   return null;
+}
+
+/** The streams of the certificates or the key that an event gave to the user. */
+function listProvisionedStreams(event: UserEvent): string[] {
+  if (event.type === SMIME_PROVISIONED)
+    return listSmimeKeys(event.smime).map(({ certificate }) => certificateStream(certificate));
+  return event.type === OPENPGP_PROVISIONED ? [keyStream(event.openPgp.keyId)] : [];
 }
 
 async function revokeOpenPgpKeys(

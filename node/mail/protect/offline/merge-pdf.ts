@@ -18,7 +18,7 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import type { PairId } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Change, hasKind, type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
@@ -30,7 +30,7 @@ const SIGN_IN_KINDS = ['PdfLoginAttempted', 'PdfLoginSucceeded', 'PdfAddressFail
 export interface PdfMergePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   /** Removes the PDFs that were sent with this password from the webmail servers. */
-  closeMailbox(pair: PairName, password: number): Promise<void>;
+  closeMailbox(pair: PairId, password: number): Promise<void>;
 }
 
 export function pdfMergeRule({ ledger, closeMailbox }: PdfMergePorts): MergeRule {
@@ -129,7 +129,7 @@ async function voidConflictingRegistration(
 }
 
 /** Splits `<category>/<sender>/<recipient>`. A local part may contain slashes, but a domain does not. */
-function parsePair({ stream }: NewEvent): PairName {
+function parsePair({ stream }: NewEvent): PairId {
   const [, sender = '', recipient = ''] =
     /^[^/]+\/(\*(?:@[a-z0-9-]+)?(?=\/)|(?:"(?:[^"\\]|\\.)*"|[^@]*)@[^/]*)\/(.+)$/s.exec(stream) ?? [];
   return { sender, recipient };

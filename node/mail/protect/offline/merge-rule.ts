@@ -1,4 +1,4 @@
-/** What a kind of offline change must provide: which batches may be made offline, and how they enter the log. */
+/** A merge rule defines which event batches may be appended offline, and how they are merged into the log. */
 import type { NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { type Decider, decodeEvent, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { type CommandMeta, eventId } from '#node/storage/ledger/execute.ts';
@@ -32,10 +32,10 @@ export interface MergeRule {
   finish?(change: Change, log: MergeLog): Promise<void>;
 }
 
-type Typed = { readonly type: string };
+type TypedEvent = { readonly type: string };
 
-/** A command that has the same effect as an event that was made offline. */
-export async function replayCommand<Command, Event extends Typed, State>(
+/** Decides `command` against the current log. The resulting events replace the offline event `source`. */
+export async function replayCommand<Command, Event extends TypedEvent, State>(
   log: MergeLog,
   decider: Decider<Command, Event, State, string>,
   source: NewEvent,
@@ -51,8 +51,8 @@ export async function replayCommand<Command, Event extends Typed, State>(
 }
 
 /** The events of one decider's streams, decoded. */
-export const decodeAll = <Event extends Typed>(
-  decider: Pick<Decider<never, Event, unknown>, 'schemas' | 'schemaOf'>,
+export const decodeAll = <Event extends TypedEvent>(
+  decider: Pick<Decider<never, Event, unknown>, 'schemas' | 'minSchemaVersion'>,
   events: readonly NewEvent[],
 ): Event[] =>
   events

@@ -87,8 +87,8 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
         const notified = decodeEvent<NotificationEvent>(mailboxNotificationsDecider, source);
         return replayCommand(log, mailboxNotificationsDecider, source, {
           ...notified,
-          type: 'TellPartner',
-          everyMs: 0,
+          type: 'NotifyRecipient',
+          minIntervalMs: 0,
         });
       }
       if (source.kind === ACCOUNT_OPENED) return mergeOpening(ports, change, log);
@@ -197,9 +197,9 @@ function toStatusCommand(source: NewEvent): MessageStatusCommand {
   const event = decodeEvent<MessageStatusEvent>(messageStatusDecider, source);
   switch (event.type) {
     case 'WebmailLetterRecalled':
-      return { ...event, type: 'TakeLetterBack' };
+      return { ...event, type: 'RecallMessage' };
     case 'WebmailRecallAnswered':
-      return { ...event, type: 'AnswerForLetter' };
+      return { ...event, type: 'RecordRecallResponse' };
     case 'WebmailAccessWithdrawn':
       return { ...event, type: 'WithdrawAccess' };
     case 'WebmailExpirySet':

@@ -13,7 +13,7 @@ export interface GatewayWatch {
 export function watchGateways(
   cluster: Pick<ClusterPort, 'follow'>,
   ledger: Pick<LedgerPort, 'offline'>,
-  elapsedMs = (): number => performance.now(),
+  monotonicNowMs = (): number => performance.now(),
 ): GatewayWatch {
   /** Since when all other gateways have been present. Null if one is not, or before the first view. */
   let allAliveSinceMs: number | null = null;
@@ -21,11 +21,11 @@ export function watchGateways(
     const others = members.filter(({ node, role }) => node !== self && role !== 'witness');
     if (others.length === 0) allAliveSinceMs = Number.NEGATIVE_INFINITY;
     else if (!quorum || others.some(({ alive }) => !alive)) allAliveSinceMs = null;
-    else allAliveSinceMs ??= elapsedMs();
+    else allAliveSinceMs ??= monotonicNowMs();
   });
   return {
     async mayHaveUnmergedChanges() {
-      if (allAliveSinceMs !== null && elapsedMs() - allAliveSinceMs >= MERGE_GRACE_MS) return false;
+      if (allAliveSinceMs !== null && monotonicNowMs() - allAliveSinceMs >= MERGE_GRACE_MS) return false;
       return (await ledger.offline.status()).untilMs !== null;
     },
     stop: () => subscription.stop(),

@@ -49,37 +49,37 @@ const POLL_MS = 1000;
 export interface OutboxPorts {
   readonly layout: Pick<Layout, 'spoolOutbox'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
-  readonly onCount: (facts: number) => void;
+  readonly onSizeChange: (facts: number) => void;
   readonly log: Log;
   /** Whether a buffered fact names an address that has been erased since. */
   readonly isErased?: (fact: Fact) => boolean;
 }
 
 export interface Outbox {
-  /** `waits`: the fact was buffered. */
-  record(fact: Fact): Promise<'recorded' | 'waits' | 'full'>;
+  /** Records the fact, or buffers it while the event log is not writable. */
+  record(fact: Fact): Promise<'recorded' | 'buffered' | 'full'>;
   /** Whether a fact with this request id is buffered. */
   has(requestId: string): boolean;
   stop(): Promise<void>;
 }
 
-export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPorts): Outbox {
+export function openOutbox({ layout, ledger, onSizeChange, log, isErased }: OutboxPorts): Outbox {
   const file = new SyncedLines(layout.spoolOutbox);
   const buffered: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
-  const writing = new Lock();
-  onCount(buffered.length);
+  const writeLock = new Lock();
+  onSizeChange(buffered.length);
 
   const has = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
 
   /** Serialised with `flush`, which rewrites the file. */
-  function enqueue(fact: Fact): Promise<'waits' | 'full'> {
-    return writing.run(async () => {
-      if (has(fact.meta.requestId)) return 'waits' as const;
+  function enqueue(fact: Fact): Promise<'buffered' | 'full'> {
+    return writeLock.run(async () => {
+      if (has(fact.meta.requestId)) return 'buffered' as const;
       if (buffered.length >= FACTS_MAX) return 'full' as const;
       await file.append(fact);
       buffered.push(fact);
-      onCount(buffered.length);
-      return 'waits' as const;
+      onSizeChange(buffered.length);
+      return 'buffered' as const;
     });
   }
 
@@ -96,10 +96,10 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
       if (!isLogUnavailable(error)) throw error;
     }
     if (flushed === 0) return;
-    await writing.run(async () => {
+    await writeLock.run(async () => {
       buffered.splice(0, flushed);
       await file.rewrite(buffered);
-      onCount(buffered.length);
+      onSizeChange(buffered.length);
     });
     log.info({ facts: flushed, of: total }, 'recorded changes that were buffered during the loss of quorum');
   }
@@ -120,7 +120,7 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
     },
     async stop() {
       await flushJob.stop();
-      await writing.idle();
+      await writeLock.idle();
       await file.close();
     },
   };
@@ -144,7 +144,7 @@ const commandOfType = <Command extends { readonly type: string }>(type: Command[
   z.custom<Command>((value) => (value as Command | null)?.type === type);
 
 /**
- * The facts that can be buffered. This is a storage format: add new kinds with a new `of`.
+ * The facts that can be buffered. This is a storage format: `of` is the kind of fact, and new kinds may be added.
  *
  * A fact must hold regardless of other events: data from an external user's signed message, a reply or sign-out in the
  * portal, or the messenger's acceptance of a password.

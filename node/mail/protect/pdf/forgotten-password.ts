@@ -29,7 +29,7 @@ export function createForgottenPasswordNotifier(
 ): (link: PdfLink) => Promise<boolean> {
   const recent = boundedCache<{ readonly atMs: number; readonly queued: Promise<void> }>(REQUESTS_MAX);
   return async (link) => {
-    if (ports.models.pdf.pair(link.sender, link.recipient).passwords.length === 0) return false;
+    if (ports.models.pdf.getPair(link.sender, link.recipient).passwords.length === 0) return false;
     const key = JSON.stringify([link.writer, link.recipient, link.details?.password]);
     const atMs = ports.nowMs();
     let request = recent.get(key);
@@ -69,7 +69,7 @@ async function loadSenderPassword(
 ): Promise<string | null> {
   const { sender, recipient, details } = link;
   const password = models.pdf
-    .pair(sender, recipient)
+    .getPair(sender, recipient)
     .passwords.find((candidate) => candidate.version === details?.password);
   if (!password || password.handedOver || isAnySender(sender)) return null;
   if (password.origin !== 'made' && password.origin !== 'stated') return null;

@@ -33,7 +33,7 @@ import {
   sealLink,
 } from '#node/partners/pdf-passwords/link-token.ts';
 import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
-import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import { ensurePassword, type PairId, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -55,7 +55,10 @@ export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPas
 export interface PdfPasswordPorts
   extends Pick<ProtectContext, 'node' | 'layout' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
-  readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signMessengerOrder'>;
+  readonly keys: Pick<
+    KeysPort,
+    'generatePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signMessengerOrder'
+  >;
   readonly pdfKeys: PdfKeysPort;
   readonly sms: Sms;
   readonly fetch: Pick<FetchPort, 'post'>;
@@ -69,7 +72,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
     try {
       const subjectPasswordProblem = await applyCommands(ports, pair, request);
       const lookup = await findPassword(ports, pair, request);
-      if ('waits' in lookup) return { ...languages, stated: subjectPasswordProblem, ...lookup.waits };
+      if ('deferred' in lookup) return { ...languages, stated: subjectPasswordProblem, ...lookup.deferred };
       const { models, keys } = ports;
       const template = getDomainTemplate(models, request.sender);
       const portalUrl = getPortalUrl(models, request.sender);
@@ -88,7 +91,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
         origin,
         isNew,
         earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
-        isRenewed: isRenewal(models.pdf.pair(pair.sender, pair.recipient), lookup.password),
+        isRenewed: isRenewal(models.pdf.getPair(pair.sender, pair.recipient), lookup.password),
         delivery,
         template,
         reply,
@@ -96,12 +99,19 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       };
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
-      return { kind: 'waits', ...languages, stated: null, why: 'quorum', untilMs: 0, invitationLink: null };
+      return {
+        kind: 'deferred',
+        ...languages,
+        stated: null,
+        reason: 'quorum',
+        untilMs: 0,
+        invitationLink: null,
+      };
     }
   };
 }
 
-const resolvePair = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairName => ({
+const resolvePair = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairId => ({
   sender:
     request.pairSender ??
     models.pdf.resolvePairSender(
@@ -116,17 +126,17 @@ const resolvePair = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest):
 export function resolvePdfLanguages(
   models: ReadModels,
   sender: string,
-  pair: PairName,
+  pair: PairId,
   messageLanguage?: Language,
 ): { senderLanguage: Language; partnerLanguage: Language } {
   const domainLanguage = getAddressLanguage(models, sender);
   const chosen =
-    models.pdf.pair(pair.sender, pair.recipient).language ??
+    models.pdf.getPair(pair.sender, pair.recipient).language ??
     getCurrentAccountForSender(models, pair.recipient, sender).language;
   return { senderLanguage: domainLanguage, partnerLanguage: chosen ?? messageLanguage ?? domainLanguage };
 }
 
-function createMeta(ports: PdfPasswordPorts, action: string, pair: PairName, spoolId: string): CommandMeta {
+function createMeta(ports: PdfPasswordPorts, action: string, pair: PairId, spoolId: string): CommandMeta {
   return nodeMeta(
     ports.node,
     `pdf|${action}|${spoolId}|${pair.sender}|${pair.recipient}`,
@@ -138,13 +148,13 @@ function createMeta(ports: PdfPasswordPorts, action: string, pair: PairName, spo
 /** Applies the sender's subject commands. Returns the problem with a supplied password, if any. */
 async function applyCommands(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   { commands, spoolId }: PdfPasswordRequest,
 ): Promise<PasswordProblem | null> {
   const { policy } = ports.models.pdf;
-  const { version, passwords } = ports.models.pdf.pair(pair.sender, pair.recipient);
-  const isRepeated = passwords.some((password) => password.spoolId === spoolId);
-  if (commands.reset && version > 0 && !isRepeated) {
+  const { version, passwords } = ports.models.pdf.getPair(pair.sender, pair.recipient);
+  const isRetry = passwords.some((password) => password.spoolId === spoolId);
+  if (commands.reset && version > 0 && !isRetry) {
     const meta = createMeta(ports, 'reset by the sender', pair, spoolId);
     const command = { type: 'VoidPdfPassword', by: 'sender', at: meta.atMs } as const;
     await execute(ports.ledger, pdfPairDecider, pdfPairStream(pair.sender, pair.recipient), command, meta);
@@ -171,28 +181,28 @@ const PASSWORD_PROBLEMS: readonly string[] = [
 export const isPasswordProblem = (value: string): value is PasswordProblem =>
   PASSWORD_PROBLEMS.includes(value);
 
-interface PasswordWait {
-  readonly kind: 'waits';
+interface PasswordDeferral {
+  readonly kind: 'deferred';
   /** The reason for the wait. */
-  readonly why: 'registration' | 'messenger';
+  readonly reason: 'registration' | 'messenger';
   readonly untilMs: number;
   readonly invitationLink: string | null;
 }
 
-type PasswordLookup = { readonly password: PdfPassword } | { readonly waits: PasswordWait };
+type PasswordLookup = { readonly password: PdfPassword } | { readonly deferred: PasswordDeferral };
 
 async function findPassword(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   request: PdfPasswordRequest,
 ): Promise<PasswordLookup> {
   const { models } = ports;
-  const state = models.pdf.pair(pair.sender, pair.recipient);
+  const state = models.pdf.getPair(pair.sender, pair.recipient);
   const requested = state.passwords.find(({ version }) => version === request.version);
   if (requested) return { password: requested };
   // The first gateway's password is unknown or erased. Only a new decision may replace it, because that notifies the sender.
   if (request.version !== undefined)
-    return { waits: { kind: 'waits', why: 'registration', untilMs: 0, invitationLink: null } };
+    return { deferred: { kind: 'deferred', reason: 'registration', untilMs: 0, invitationLink: null } };
   const current = currentPassword(state, ports.nowMs());
   if (!current && allowsPdfRegistration(models.pdf.policy)) return invite(ports, pair, request);
   const password = current ?? (await generatePassword(ports, pair, request));
@@ -200,13 +210,13 @@ async function findPassword(
     return { password };
   }
   if (await sendToMessenger(ports, pair, password, request.sender)) return { password };
-  return { waits: { kind: 'waits', why: 'messenger', untilMs: 0, invitationLink: null } };
+  return { deferred: { kind: 'deferred', reason: 'messenger', untilMs: 0, invitationLink: null } };
 }
 
 /** Only the message for which a password was generated sends it by SMS. */
 async function resolveDelivery(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   { version, origin, handedOver, spoolId }: PdfPassword,
   request: PdfPasswordRequest,
 ): Promise<PdfPolicy['delivery']> {
@@ -225,14 +235,14 @@ async function resolveDelivery(
     language: resolvePdfLanguages(ports.models, request.sender, pair, request.language).partnerLanguage,
     isHandedOver: handedOver,
     password: () => ports.pdfKeys.pdfPassword({ stream, version }),
-    handOver: { of: 'pdf-pair', pair, command, meta },
+    handOverFact: { of: 'pdf-pair', pair, command, meta },
   });
   return isSent ? 'sms' : 'sender';
 }
 
 async function generatePassword(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   { spoolId }: PdfPasswordRequest,
 ): Promise<PdfPassword> {
   const meta = createMeta(ports, 'first PDF', pair, spoolId);
@@ -248,7 +258,7 @@ async function generatePassword(
  */
 export async function sendToMessenger(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   password: PdfPassword,
   sender: string,
 ): Promise<boolean> {
@@ -280,7 +290,7 @@ export async function sendToMessenger(
 
 async function invite(
   ports: PdfPasswordPorts,
-  pair: PairName,
+  pair: PairId,
   { spoolId, sender, messageId }: PdfPasswordRequest,
 ): Promise<PasswordLookup> {
   const { policy } = ports.models.pdf;
@@ -294,7 +304,9 @@ async function invite(
   const invitation = result.kind === 'done' ? result.state : null;
   if (invitation?.status !== 'open') throw new Error('the invitation is not open');
   const invitationLink = invitation.spoolId === spoolId ? await buildInvitationUrl(ports, invitation) : null;
-  return { waits: { kind: 'waits', why: 'registration', untilMs: invitation.expiresAt, invitationLink } };
+  return {
+    deferred: { kind: 'deferred', reason: 'registration', untilMs: invitation.expiresAt, invitationLink },
+  };
 }
 
 export async function buildInvitationUrl(
@@ -319,7 +331,7 @@ export async function buildInvitationUrl(
 
 type Link = Omit<PdfLink, 'v'>;
 
-function buildLink(models: ReadModels, pair: PairName, password: number, request: PdfPasswordRequest): Link {
+function buildLink(models: ReadModels, pair: PairId, password: number, request: PdfPasswordRequest): Link {
   const { sender, messageId, subject, spoolId, receivedAtMs } = request;
   return {
     ...pair,

@@ -16,7 +16,7 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import {
   getAddressLanguage,
   hasPassed,
@@ -53,9 +53,11 @@ export function createPdfReminderSender(ports: MailingPorts): () => Promise<void
     const { pdf } = ports.models;
     const invitations = [...pdf.openInvitations()].map(
       (invitation) => () =>
-        hasPassed(ports, invitation.expiresAt) ? expire(ports, invitation) : remind(ports, invitation, write),
+        hasPassed(ports, invitation.expiresAt)
+          ? expireInvitation(ports, invitation)
+          : sendReminder(ports, invitation, write),
     );
-    const requested = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
+    const requested = [...pdf.pairs()].filter(({ pendingNoticeVersion }) => pendingNoticeVersion !== null);
     const notices = requested.map((pair) => () => resendPassword(ports, pair, write));
     await runAll([...invitations, ...notices], isLogReadOnly);
   };
@@ -69,7 +71,10 @@ const createMeta = (
   number: number,
 ): CommandMeta => nodeMeta(node, `pdf|${action}|${stream}|${number}|${node}`, action, nowMs());
 
-async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInvitation): Promise<void> {
+async function expireInvitation(
+  ports: MailingPorts,
+  { sender, recipient, since }: OpenInvitation,
+): Promise<void> {
   const stream = pdfInvitationStream(sender, recipient);
   const meta = createMeta(ports, 'the invitation has ended', stream, since);
   const command = { type: 'ExpirePdfInvitation', at: meta.atMs } as const;
@@ -77,7 +82,7 @@ async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInv
   await catchUp(ports);
 }
 
-async function remind(
+async function sendReminder(
   ports: MailingPorts,
   invitation: OpenInvitation,
   write: WriteSystemMail,
@@ -106,7 +111,7 @@ async function remind(
       from: invitedBy,
       to: recipient,
       bounces: true,
-      signLike: 'pdf',
+      signing: 'pdf',
       content: pdfInvitationNotice(language, {
         sender: findSenderName(ports.models, invitedBy, recipient),
         link,
@@ -120,7 +125,7 @@ async function remind(
 
 /** Resends the password to the pair's internal sender. The decider refuses this for a password shared by all senders. */
 async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSystemMail): Promise<void> {
-  const requested = pair.noticeAsked;
+  const requested = pair.pendingNoticeVersion;
   const current = currentPassword(pair, ports.nowMs());
   if (requested === null || !current) return;
   const { sender, recipient } = pair;
@@ -133,13 +138,13 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
   const language = getAddressLanguage(ports.models, sender);
-  const notice = { kind: 'told', text: password, isRenewed: isRenewal(pair, current) } as const;
-  const { fromName, ...content } = senderNotice({
+  const notice = { kind: 'disclosed', text: password, isRenewed: isRenewal(pair, current) } as const;
+  const { fromName, ...content } = buildSenderNotice({
     language,
     subject: '',
     writtenAt: formatDay(current.since, language, resolveTimeZone(ports.settings)),
     recipients: [{ address: recipient, outcome: { kind: 'pdf', password: notice } }],
-    stated: null,
+    subjectPasswordProblem: null,
   });
   await sendNotice(
     { ...ports, write },

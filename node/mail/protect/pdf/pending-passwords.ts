@@ -59,7 +59,10 @@ export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
     };
     await runAll([
       ...(await listWaiting()).map((message) => () => releaseIfReady(message)),
-      async () => (await isLogWritable()) && sendReminders(), // Each must be recorded before it is sent.
+      async () => {
+        // Each reminder must be recorded before it is sent.
+        if (await isLogWritable()) await sendReminders();
+      },
     ]);
   }
 
@@ -77,13 +80,13 @@ async function isPdfReady(
     sender: pdf.resolvePairSender(wait.sender, wait.recipient, users.findOrganisation(wait.sender)),
     recipient: wait.recipient,
   };
-  const password = currentPassword(pdf.pair(pair.sender, pair.recipient), ports.nowMs());
+  const password = currentPassword(pdf.getPair(pair.sender, pair.recipient), ports.nowMs());
   switch (wait.why) {
     case 'registration':
       return (
         password !== null ||
         !allowsPdfRegistration(pdf.policy) ||
-        pdf.invitation(pair.sender, pair.recipient).status !== 'open'
+        pdf.getInvitation(pair.sender, pair.recipient).status !== 'open'
       );
     case 'quorum':
       return password !== null || (await isLogWritable()) || (await ports.ledger.offline.status()).active;

@@ -7,6 +7,8 @@ import type { PdfPasswordRequest } from '../pipeline/contracts/requests.ts';
 /** About a dozen addresses. */
 const ADDRESS_BYTES_MAX = 300;
 const NAME_BYTES_MAX = 80;
+/** Two quotes and a comma in JSON. */
+const ADDRESS_OVERHEAD_BYTES = 3;
 
 export function buildReplyDetails(
   { users }: Pick<ReadModels, 'users'>,
@@ -25,7 +27,7 @@ export function buildReplyDetails(
     if (seen.has(addressKey(address))) return false;
     seen.add(addressKey(address));
     const isInternal = users.findDomain(address) !== null;
-    if (isInternal) bytes += Buffer.byteLength(address) + 3;
+    if (isInternal) bytes += Buffer.byteLength(address) + ADDRESS_OVERHEAD_BYTES;
     const isIncluded = isInternal && bytes <= ADDRESS_BYTES_MAX;
     omitsSome ||= !isIncluded;
     return isIncluded;

@@ -18,8 +18,8 @@ import type { DecryptedMail, ParsedMail, ReceivedMail } from '#domain/mail/stage
 import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
 import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import {
-  cachedSigning,
   createMailAuthentication,
+  createSigningCache,
   createSigningQueue,
   type MailAuthentication,
 } from '#node/mail/dkim/mail-authentication.ts';
@@ -54,7 +54,7 @@ import { bounceManually } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { writeToQuarantine } from './enqueue/quarantine.ts';
 import { reconstructDecisions } from './handover/at-acceptance.ts';
-import { describeOutcome, type Outcome, type Run, unfinishedOutcomes } from './handover/outcome.ts';
+import { describeOutcome, filterUnfinishedOutcomes, type Outcome, type Run } from './handover/outcome.ts';
 import { withRestoredHolds } from './handover/queue-holds.ts';
 import { queueUnsentNotices } from './handover/queue-notices.ts';
 import { createResumePorts, listReaderAddresses, resumeRun } from './handover/resume.ts';
@@ -63,14 +63,14 @@ import { listUnsentSystemMail } from './handover/system-mail.ts';
 import { prepareDecryptReply } from './later/decrypt-request.ts';
 import { detectBouncedNotice } from './notify/bounced-notices.ts';
 import { parseMail } from './parse/parse.ts';
-import { remainingRecipients } from './plan/adopted-message.ts';
+import { splitRemainingRecipients } from './plan/adopted-message.ts';
 import { serialiseRecord } from './plan/decide.ts';
 import { searchForDrafts } from './plan/draft-content.ts';
 import {
   collectDecisions,
   type FirstDecisions,
   headerWithDecisions,
-  storedFirstDecisions,
+  readStoredFirstDecisions,
   withFirstDecisions,
 } from './plan/first-decisions.ts';
 import { planDelivery } from './plan/plan.ts';
@@ -109,7 +109,7 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
   const decryptFileKey = createSpoolKeyCache(keys);
   const pdfKeys = createPdfKeysClient(settings.layout);
   const authentication = createMailAuthentication({
-    signing: cachedSigning((version) => callMain('mailSigning', { version })),
+    signing: createSigningCache((version) => callMain('mailSigning', { version })),
     keys,
     fetch: createFetchClient(settings.layout),
     hostname: settings.hostname,
@@ -124,7 +124,7 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
     writer ??= createQueueWriter(settings.layout);
     queue ??= createSigningQueue(writer, authentication);
     const priorProgress = readPriorProgress(settings.layout, job.spoolId);
-    const progressEntries = priorProgress?.left ?? NONE_SENT;
+    const progressEntries = priorProgress?.sentIds ?? NONE_SENT;
     const scratches: SealedScratch[] = [];
     const ports: PipelinePorts = {
       settings,
@@ -196,7 +196,7 @@ const withRecipients = (header: SpoolHeader, isKept: (address: string) => boolea
   },
 });
 
-const outcomeRecipients = (outcomes: readonly Outcome[]): Set<string> =>
+const collectOutcomeRecipients = (outcomes: readonly Outcome[]): Set<string> =>
   new Set(outcomes.flatMap(({ recipients }) => recipients.map(({ plan }) => plan.recipient)));
 
 /** Finishes the runs of the previous gateway. Only the recipients without a known outcome are decided here. */
@@ -206,18 +206,18 @@ async function processAdopted(
   context: JobContext,
 ): Promise<PipelineResult> {
   const { ports } = context;
-  const { open, bounced } = remainingRecipients(header, progress);
-  const parsed = parseMail({ header: open, octets });
+  const { remaining, bounced } = splitRemainingRecipients(header, progress);
+  const parsed = parseMail({ header: remaining, octets });
   const outcomes =
     parsed.kind === 'continue' && !header.sendBack ? openOutcomes(header, ports.progressEntries) : [];
-  const pending = new Set(open.envelope.recipients.map(({ address }) => address));
+  const pending = new Set(remaining.envelope.recipients.map(({ address }) => address));
   // Any part may have to wait, so none is queued until all are ready.
   const prepared: (() => Promise<PipelineResult>)[] = [];
-  for (const outcome of unfinishedOutcomes(outcomes, pending, ports.progressEntries))
+  for (const outcome of filterUnfinishedOutcomes(outcomes, pending, ports.progressEntries))
     if (parsed.kind === 'continue')
       prepared.push(await resumeStages({ ...parsed.mail, header }, outcome, context));
-  const decided = outcomeRecipients(outcomes);
-  const undecided = withRecipients(open, (address) => !decided.has(address));
+  const decided = collectOutcomeRecipients(outcomes);
+  const undecided = withRecipients(remaining, (address) => !decided.has(address));
   const results: PipelineResult[] = [];
   if (undecided.envelope.recipients.length > 0)
     results.push(await processMessage({ header: undecided, octets }, context));
@@ -274,9 +274,9 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
   const classified = withAuthentication(policyContext.mail, await authentication.check(received), ports);
   timer.mark('classify');
 
-  const offered: OfferedKey[] = [];
-  const decrypted = await decryptStage(classified, policyContext, ports, offered);
-  const firstUse = await offerForFirstUse(decrypted, offered, ports.callMain, authentication);
+  const offeredKeys: OfferedKey[] = [];
+  const decrypted = await decryptStage(classified, policyContext, ports, offeredKeys);
+  const firstUse = await offerForFirstUse(decrypted, offeredKeys, ports.callMain, authentication);
   timer.mark('open');
 
   const getRuleSet = (recipient: string) => policyContext.getPolicy(recipient).book;
@@ -287,7 +287,7 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
     ports.callMain,
   );
   const { mail: planned, notices, record } = await planDelivery(searched, policyContext, ports);
-  // Before anything is queued, so that a crash cannot deliver the message twice. The next attempt does without it.
+  // Before anything is queued, so that a crash cannot deliver the message twice. A retry skips this search.
   const draftFindings =
     record && !isRetry ? await searchForDrafts(planned, facts, ports.callMain) : undefined;
   timer.mark('plan');
@@ -324,7 +324,7 @@ function findFirstDecisions(
     firstDecisions === undefined && (isAdopted || job.isRetry || isInterrupted || pdfWaited);
   return isUnrecorded
     ? reconstructDecisions(parsed, message, isAdopted, ports)
-    : storedFirstDecisions(message.header);
+    : readStoredFirstDecisions(message.header);
 }
 
 /** Takes the plans from `outcome` instead of the stage `plan`. Returns the function that queues the result. */
@@ -336,7 +336,7 @@ async function resumeStages(
   const { requestFacts, authentication } = context;
   const ports = createResumePorts(context.ports, outcome);
   const timer = new StageTimer();
-  const addresses = outcomeRecipients([outcome]);
+  const addresses = collectOutcomeRecipients([outcome]);
   const header = withRecipients({ ...original.header, ...outcome.header }, (address) =>
     addresses.has(address),
   );
@@ -349,7 +349,7 @@ async function resumeStages(
         ...request,
         recipients: [...new Set([...request.recipients, ...listReaderAddresses(outcome)])],
       }),
-    (users) => ports.callMain('people', { addresses: users }),
+    (users) => ports.callMain('lookUpUsers', { addresses: users }),
   );
   const classified = withAuthentication(policyContext.mail, await authentication.check(parsed), ports);
   timer.mark('classify');

@@ -11,8 +11,8 @@ import { randomUUID } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import {
-  chosenSince,
   currentPassword,
+  findChosenPasswordTime,
   pairVisibleTo,
   pdfPairDecider,
   pdfPairStream,
@@ -111,7 +111,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     getDomainBranding(models, sender.slice(sender.lastIndexOf('@') + 1), language);
 
   function getLanguage(link: { pairSender: string; recipient: string; writer: string }): Language {
-    const chosenLanguage = models.pdf.pair(link.pairSender, link.recipient).language;
+    const chosenLanguage = models.pdf.getPair(link.pairSender, link.recipient).language;
     return chosenLanguage ?? models.users.findDomain(link.writer)?.settings.language ?? 'en';
   }
 
@@ -122,8 +122,8 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     const branding = getBranding(link.writer, language);
     if (expired) return { kind: 'expired', branding, language };
     const charactersMin = models.pdf.policy.chosenCharactersMin;
-    const pair = pairVisibleTo(models.pdf.pair(link.sender, link.recipient), link.password);
-    const chosenAtMs = chosenSince(pair, link.sentAtMs, nowMs());
+    const pair = pairVisibleTo(models.pdf.getPair(link.sender, link.recipient), link.password);
+    const chosenAtMs = findChosenPasswordTime(pair, link.sentAtMs, nowMs());
     const stream = pdfPairStream(link.sender, link.recipient);
     const passwords = kind === 'reply' ? replyPasswords(pair, link.sentAtMs) : [];
     const isNumericPassword = async ({ version, origin }: (typeof passwords)[number]): Promise<boolean> =>
@@ -172,15 +172,19 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
       const { link } = opened;
       const pair = { sender: link.sender, recipient: link.recipient };
       return orUnavailable(async () => {
-        const until = await ipLockedUntil(ledger, address, pair, nowMs());
-        if (until > 0) return lockedResult(until);
+        const lockedUntilMs = await ipLockedUntil(ledger, address, pair, nowMs());
+        if (lockedUntilMs > 0) return lockedResult(lockedUntilMs);
         const meta = createMeta(link.recipient, 'portal');
         const needsCode = models.pdf.policy.secondFactor === 'mail';
-        const credentials = { password, writtenAt: link.sentAtMs, sentWith: link.password };
+        const credentials = {
+          password,
+          messageSentAtMs: link.sentAtMs,
+          offlinePasswordNumber: link.password,
+        };
         const result = await logIn({ ledger, keys }, pair, credentials, meta, !needsCode);
         if (result.kind === 'unavailable') return result;
         if (result.kind === 'locked') return lockedResult(result.untilMs);
-        await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         const portalSession = newSession(link, token, result.password, nowMs());
         if (needsCode)
@@ -193,11 +197,13 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
       const link = await openValidLink(token);
       if (!link) return null;
       const message = { link, token, codes: allowedCodeMethods(models, link) };
-      const continued = await Promise.all(
+      const continuedSessions = await Promise.all(
         sessions.map((sessionToken) => continueSession(deps, sessionToken, message).catch(ignoreUnavailable)),
       );
-      const best = continued.find((candidate) => candidate && !candidate.method) ?? continued.find(Boolean);
-      return best ? signedInResult(best) : null;
+      const bestSession =
+        continuedSessions.find((candidate) => candidate && !candidate.method) ??
+        continuedSessions.find(Boolean);
+      return bestSession ? signedInResult(bestSession) : null;
     },
 
     sendCode: ({ link: token, method, language }) =>
@@ -227,13 +233,13 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
       orUnavailable(async () => {
         const pair = await findCodeAccount(deps, pending);
         if (!pair) return { kind: 'expired' };
-        const until = await ipLockedUntil(ledger, address, pair, nowMs());
-        if (until > 0) return lockedResult(until);
+        const lockedUntilMs = await ipLockedUntil(ledger, address, pair, nowMs());
+        if (lockedUntilMs > 0) return lockedResult(lockedUntilMs);
         const meta = createMeta('code', 'portal');
         const result = await checkCode(deps, pending, code, meta);
         if (result.kind === 'locked') return lockedResult(result.untilMs);
         if (result.kind === 'expired') return { kind: 'expired' };
-        await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         return signedInResult(result.session);
       }),

@@ -48,8 +48,8 @@ export async function loadValidSession(deps: SessionDeps, token: string): Promis
   const name = sessionName(session);
   if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === name)) return null;
   if (session.method) return pair.passwords.length > 0 ? session : null; // An erased recipient has no passwords.
-  const opened = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
-  return isSessionValid(pair, opened, nowMs) ? session : null;
+  const signIn = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
+  return isSessionValid(pair, signIn, nowMs) ? session : null;
 }
 
 /** Idempotent. */
@@ -71,8 +71,10 @@ const SESSION_ABSOLUTE_MS = 12 * HOUR_MS;
 
 export const sessionSchema = z.strictObject({
   v: z.literal(1),
+  /** The sender under which the PDF password is stored. */
   pairSender: z.string(),
   recipient: z.string(),
+  /** The author of the message, to whom replies go. */
   writer: z.string(),
   messageId: z.string(),
   subject: z.string(),
@@ -84,7 +86,7 @@ export const sessionSchema = z.strictObject({
   /** The name of the session that this one continues for another message. They end together. */
   name: z.string().optional(),
   reply: linkDetailsSchema.pick({ name: true, to: true, cc: true, omitsSome: true }).optional(),
-  /** The latest reply went to all. */
+  /** Whether the latest reply used "reply all". */
   repliedToAll: z.boolean().optional(),
   formToken: z.string(),
   openedAtMs: z.number(),

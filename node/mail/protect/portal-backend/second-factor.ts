@@ -17,7 +17,7 @@ import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-acce
 import { type NoticePorts, sendNotice } from '#node/mail/protect/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
-import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import type { PairId } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -32,6 +32,7 @@ const pendingSchema = z.strictObject({
   session: sessionSchema,
   /** SHA-256, base64url. */
   code: z.string(),
+  /** When the code was issued. */
   madeAtMs: z.number(),
   /** The gateway that sent the code while it was offline. */
   gateway: z.string().optional(),
@@ -66,7 +67,7 @@ export async function sendCode(
     kind: 'signInCode',
     language,
     to: recipient,
-    signLike: 'pdf',
+    signing: 'pdf',
     from: writer, // The only address here that the recipient knows.
     traced: { purpose: 'code' },
     content: codeNotice(language, { site: 'portal', code, minutes: CODE_VALID_MINUTES }),
@@ -83,7 +84,7 @@ export async function sendCode(
 }
 
 export type CodeResult =
-  | { readonly kind: 'in'; readonly session: PortalSession }
+  | { readonly kind: 'authenticated'; readonly session: PortalSession }
   | { readonly kind: 'wrong' }
   /** Expired, already used or invalid. */
   | { readonly kind: 'expired' }
@@ -105,20 +106,26 @@ export async function checkCode(
   const accessState = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
   if ((accessState.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
   const stepMeta = (step: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${step}` });
-  const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, stepMeta('attempt'));
-  if (attempted.kind === 'refused') return { kind: 'locked', untilMs: accessState.lockedUntil };
+  const attemptCommand = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
+  const attemptResult = await execute(
+    deps.ledger,
+    pdfAccessDecider,
+    stream,
+    attemptCommand,
+    stepMeta('attempt'),
+  );
+  if (attemptResult.kind === 'refused') return { kind: 'locked', untilMs: accessState.lockedUntil };
   const submittedDigest = hashCode(code.replace(/[\s-]/g, ''), session);
   const expected = Buffer.from(pending.code, 'base64url');
   if (submittedDigest.length !== expected.length || !timingSafeEqual(submittedDigest, expected))
     return { kind: 'wrong' };
-  const complete = { type: 'CompletePdfLogin', at: meta.atMs } as const;
-  await execute(deps.ledger, pdfAccessDecider, stream, complete, stepMeta('success'));
-  return (await isValidOnThisGateway()) ? { kind: 'in', session } : { kind: 'expired' }; // The majority may have been lost meanwhile.
+  const completeCommand = { type: 'CompletePdfLogin', at: meta.atMs } as const;
+  await execute(deps.ledger, pdfAccessDecider, stream, completeCommand, stepMeta('success'));
+  return (await isValidOnThisGateway()) ? { kind: 'authenticated', session } : { kind: 'expired' }; // The majority may have been lost meanwhile.
 }
 
 /** The account that a pending code belongs to; null if the token is invalid. */
-export async function findCodeAccount(deps: SecondFactorDeps, token: string): Promise<PairName | null> {
+export async function findCodeAccount(deps: SecondFactorDeps, token: string): Promise<PairId | null> {
   const pending = await openPending(deps, token);
   return pending && { sender: pending.session.pairSender, recipient: pending.session.recipient };
 }

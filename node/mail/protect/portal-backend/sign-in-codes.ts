@@ -27,7 +27,7 @@ export function allowedCodeMethods(
   { pdf }: ReadModels,
   { sender, recipient, details }: PdfLink,
 ): CodeMethod[] {
-  const isErased = pdf.pair(sender, recipient).passwords.length === 0;
+  const isErased = pdf.getPair(sender, recipient).passwords.length === 0;
   return isErased || pdf.policy.secondFactor !== 'none' ? [] : (details?.codes ?? []);
 }
 
@@ -69,7 +69,7 @@ export async function sendSignInCode(
     from: writer,
     to: recipient,
     toName: link.details?.name,
-    signLike: 'pdf',
+    signing: 'pdf',
     expiresAtMs: nowMs + CODE_VALID_MINUTES * MINUTE_MS,
     traced: { purpose: 'code' },
     content: codeNotice(language, { site: 'reply', ...codeDetails }),

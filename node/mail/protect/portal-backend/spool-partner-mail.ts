@@ -34,8 +34,8 @@ export interface BrowserMail extends Pick<PartnerMail, 'octets' | 'messageId'> {
 }
 
 /** Stable across resubmissions. */
-export const partnerSpoolId = (copies: Pick<SecondCopy, 'idPrefix'>, id: string): string =>
-  `${copies.idPrefix().node}.1.${id}`;
+export const partnerSpoolId = (secondCopy: Pick<SecondCopy, 'idPrefix'>, id: string): string =>
+  `${secondCopy.idPrefix().node}.1.${id}`;
 
 interface SpoolOptions {
   /** A folder that no other writer uses. */
@@ -75,7 +75,7 @@ interface SpoolPorts {
 export async function spoolPartnerMail(
   { spool, hostname, layout }: SpoolPorts,
   { header, octets, messageId, from }: PartnerMail,
-  whileSpooling: SpoolingHook | null,
+  spoolingHook: SpoolingHook | null,
 ): Promise<void> {
   const date = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
   const received = Buffer.from(
@@ -87,7 +87,7 @@ export async function spoolPartnerMail(
   for (const chunk of octets.chunks()) await spoolFile.push(chunk);
   const sizeBytes = octets.sizeBytes + received.length;
   const logHead = readPublishedHead(layout.publishedHead);
-  await spool.commit(spoolFile, { ...header, sizeBytes, logHead }, whileSpooling);
+  await spool.commit(spoolFile, { ...header, sizeBytes, logHead }, spoolingHook);
 }
 
 export function partnerEnvelope(sender: string, recipients: readonly string[]): SpoolHeader['envelope'] {

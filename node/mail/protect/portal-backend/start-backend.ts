@@ -39,8 +39,8 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
     submission: z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/),
     content: z.string().regex(/^[A-Za-z0-9_-]{43}$/),
     upload: z.string().max(120),
-    beginsAt: z.number().int().nonnegative(),
-    isToAll: z.boolean().optional(),
+    startOffset: z.number().int().nonnegative(),
+    isReplyAll: z.boolean().optional(),
     attachments: z.number().int().nonnegative(),
   }),
 };
@@ -56,8 +56,8 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
     spare: layout.portalSpare,
     contentLabel: 'portal replies',
   });
-  const copies = createSecondCopy(layout, node, log);
-  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, secondCopy: copies });
+  const secondCopy = createSecondCopy(layout, node, log);
+  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, secondCopy });
   const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
   const server = await startIpcServer<PortalBackend>(layout.portalSocket, {
     calls: validatedCalls<PortalBackend>(REQUESTS, backend),
@@ -71,7 +71,7 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
     async stop() {
       await server.close();
       await spool.close();
-      copies.close();
+      secondCopy.close();
     },
   };
 }

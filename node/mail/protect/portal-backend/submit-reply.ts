@@ -65,7 +65,7 @@ export function createReplySubmitter(deps: SubmitDeps): SubmitReply {
     const path = join(deps.folder, file);
     const stream = pdfRepliesStream(session.writer, session.recipient);
     const earlierReplies = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
-    const submission = replyId(session, form);
+    const submission = deriveReplyId(session, form);
     const requestId = `portal|${submission}`;
     const isKnown = earlierReplies.some((reply) => reply.submission === submission);
     if (!isKnown && !deps.outbox.has(requestId)) {
@@ -92,40 +92,39 @@ export function createReplySubmitter(deps: SubmitDeps): SubmitReply {
 async function spoolReplyAndCopy(
   deps: SubmitDeps,
   session: PortalSession,
-  { submission, beginsAt, isToAll }: ReplyForm,
+  { submission, startOffset, isReplyAll }: ReplyForm,
   path: string,
 ): Promise<{ spoolId: string; sizeBytes: number }> {
   return withSealedFile(path, deps.keys, async (upload: OpenedFile<SpoolHeader>) => {
     const atMs = deps.nowMs();
     const spoolId = partnerSpoolId(deps.secondCopy, submission);
     const copyId = partnerSpoolId(deps.secondCopy, copySubmissionId(submission));
-    const facts = sessionFacts(session, spoolId, upload.header, atMs);
+    const spoolSession = buildSpoolSession(session, spoolId, upload.header, atMs);
     const { sizeBytes } = upload.octets;
     const messageId = `<${submission}@${deps.hostname}>`;
     const octets = joinOctets([
-      sliceOctets(upload.octets, beginsAt, sizeBytes),
-      sliceOctets(upload.octets, 0, beginsAt),
+      sliceOctets(upload.octets, startOffset, sizeBytes),
+      sliceOctets(upload.octets, 0, startOffset),
     ]);
-    const common = { v: 1, session: facts, messageIdMade: null } as const;
+    const common = { v: 1, session: spoolSession, messageIdMade: null } as const;
     const { to, cc } = replyRecipients(session);
-    const replyEnvelope = partnerEnvelope(session.recipient, isToAll ? [...to, ...cc] : to);
+    const replyEnvelope = partnerEnvelope(session.recipient, isReplyAll ? [...to, ...cc] : to);
     const copyEnvelope = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
     const replyHeader = { ...common, spoolId, envelope: replyEnvelope, sizeBytes };
     const message = { octets, messageId, from: 'portal' };
     await spoolPartnerMail(deps, { ...message, header: replyHeader }, deps.secondCopy.spoolingHook(spoolId));
     const copyHeader = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };
-    const whileSpooling = deps.secondCopy.spoolingHook(copyId);
+    const spoolingHook = deps.secondCopy.spoolingHook(copyId);
     // The reply has been accepted, so a failure to replicate the copy must not fail the request.
-    const ignoringErrors =
-      whileSpooling &&
-      ((...args: Parameters<typeof whileSpooling>) => whileSpooling(...args).catch(() => {}));
-    await spoolPartnerMail(deps, { ...message, header: copyHeader }, ignoringErrors);
+    const bestEffortHook =
+      spoolingHook && ((...args: Parameters<typeof spoolingHook>) => spoolingHook(...args).catch(() => {}));
+    await spoolPartnerMail(deps, { ...message, header: copyHeader }, bestEffortHook);
     return { spoolId, sizeBytes };
   });
 }
 
-function sessionFacts(
+function buildSpoolSession(
   session: PortalSession,
   spoolId: string,
   upload: SpoolHeader,
@@ -151,12 +150,12 @@ function sessionFacts(
  * Derived from the message, the pair, the form and its content. A duplicate submission gets the same id; another user's
  * reply or an edited resubmission does not.
  */
-function replyId(
+function deriveReplyId(
   { pairSender, recipient, writer, formToken }: PortalSession,
-  { submission, content, isToAll }: ReplyForm,
+  { submission, content, isReplyAll }: ReplyForm,
 ): string {
-  const facts = JSON.stringify([pairSender, recipient, writer, formToken, submission, content]);
-  return deriveId(submission, `${isToAll ? 'all' : 'answer'}|${facts}`);
+  const idInput = JSON.stringify([pairSender, recipient, writer, formToken, submission, content]);
+  return deriveId(submission, `${isReplyAll ? 'all' : 'answer'}|${idInput}`);
 }
 
 const copySubmissionId = (submission: string): string => deriveId(submission, `copy|${submission}`);

@@ -84,10 +84,10 @@ export async function previewContent(
     }
     const isEncrypted = detectPartProtection({ octets, entity })?.kind === 'encrypted';
     if (kind === 'text' || kind === 'html') {
-      const { text, isCut } = readPartText(octets, entity);
+      const { text, isTruncated } = readPartText(octets, entity);
       return {
-        text: kind === 'html' ? htmlText(text) : text,
-        isCut,
+        text: kind === 'html' ? htmlToPreviewText(text) : text,
+        isCut: isTruncated,
         unreadable: isEncrypted ? ['encrypted'] : [],
       };
     }
@@ -161,7 +161,7 @@ function classifyPart(entity: MimeEntity): PreviewPart['kind'] {
 }
 
 /** The text that content rules see, followed by the link targets, which a link's text can disguise. */
-function htmlText(html: string): string {
+function htmlToPreviewText(html: string): string {
   let text = '';
   writeHtmlText(html, (chunk) => {
     text += chunk;
@@ -170,7 +170,8 @@ function htmlText(html: string): string {
   for (const token of tokenizeHtml(html)) {
     const target =
       token.kind === 'open' && token.name === 'a' && parseHtmlAttributes(token.attributes).get('href');
-    if (target && links.add(`<${truncateLine(target, VALUE_CHARS_MAX)}>`).size === LINKS_MAX) break;
+    if (target) links.add(`<${truncateLine(target, VALUE_CHARS_MAX)}>`);
+    if (links.size === LINKS_MAX) break;
   }
   return `${text}\n\n${[...links].join('\n')}`;
 }
@@ -180,7 +181,7 @@ const truncateLine = (text: string, charsMax: number): string => {
   return line.length > charsMax ? `${line.slice(0, charsMax).toWellFormed()}…` : line;
 };
 
-/** Cannot control a terminal, reorder the text around it, or push text out of view with empty lines. */
+/** Removes terminal control codes, bidi overrides, and runs of empty lines that push text out of view. */
 const sanitizeText = (text: string): string =>
   stripBidiControls(text)
     .replace(/\r\n?|[\v\f\u0085\u2028\u2029]/g, '\n')

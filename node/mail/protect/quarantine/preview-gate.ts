@@ -39,8 +39,7 @@ export function createPreviewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs:
     const id = eventId(requestId, 0);
     const events = await ledger.readStream(mailStream(extractSpoolId(holdId) ?? holdId));
     const stored = events.find((event) => event.id === id && event.kind === 'HeldMailPreviewed');
-    const action =
-      stored && stored.reason.trim() !== '' && decodeEvent<MessageAction>(messageActionsDecider, stored);
+    const action = stored?.reason.trim() ? decodeEvent<MessageAction>(messageActionsDecider, stored) : null;
     if (!action || action.part !== holdId || !isRecent(action.at) || !isUnused(id, action.at))
       throw notAllowed('this preview has not been recorded in the audit log');
     for (const [usedId, atMs] of used) if (nowMs() - atMs > WINDOW_MS) used.delete(usedId);

@@ -25,7 +25,7 @@ import type { PreviewJob } from './read-preview.ts';
 /** A worker job. */
 export interface OutlineJob {
   /** The path of the sealed file. */
-  readonly lookAt: string;
+  readonly outline: string;
 }
 
 export function serveQuarantine(
@@ -56,12 +56,12 @@ export function serveQuarantine(
       ...otherCalls,
       async outline({ holdId }) {
         const path = requireQuarantineFile(holdId);
-        return run(() => pool.run({ lookAt: path }, 'alone'));
+        return run(() => pool.run({ outline: path }, 'dedicated'));
       },
       async preview(request) {
         const path = requireQuarantineFile(request.holdId);
         await authorizePreview(request);
-        return run(() => pool.run({ preview: path }, 'alone'));
+        return run(() => pool.run({ preview: path }, 'dedicated'));
       },
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),

@@ -39,10 +39,10 @@ const RECHECK_MS = 5 * MINUTE_MS;
 export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
   /** Increases with the event log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
-  /** The methods now available for a recipient. `toClient` restricts them to the keys of the user's own mail client. */
-  readonly possible: (
+  /** The methods now available for a recipient. `clientKeysOnly` restricts them to the keys of the user's own mail client. */
+  readonly findAvailableMethods: (
     address: string,
-    toClient: boolean,
+    clientKeysOnly: boolean,
     quarantined: Pick<QuarantineMetadata, 'sender' | 'heldAtMs' | 'reason'>,
   ) => Promise<readonly Method[]>;
   /** Whether a key server that is due to be queried again has a result for this recipient. */
@@ -98,7 +98,7 @@ async function tryApplyRequest(
 
 /** Returns null if the message must keep waiting. */
 async function findReleaseReason(
-  { possible, hasNewKeys, areResolved }: ReleasePorts,
+  { findAvailableMethods, hasNewKeys, areResolved }: ReleasePorts,
   quarantined: QuarantineMetadata,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = quarantined;
@@ -109,10 +109,15 @@ async function findReleaseReason(
       : null;
   if (waitsFor.length === 0) return null;
   for (const address of quarantined.recipients) {
-    const methods = await possible(address, quarantined.reason.startsWith(CLIENT_KEY_MISSING), quarantined);
+    const methods = await findAvailableMethods(
+      address,
+      quarantined.reason.startsWith(CLIENT_KEY_MISSING),
+      quarantined,
+    );
     if (waitsFor.some((method) => methods.includes(method))) return 'the recipient key is available';
-    const keys = waitsFor.filter(isSignMethod);
-    if (keys.length > 0 && (await hasNewKeys(address, keys))) return 'a key server has a new result';
+    const keyMethods = waitsFor.filter(isSignMethod);
+    if (keyMethods.length > 0 && (await hasNewKeys(address, keyMethods)))
+      return 'a key server has a new result';
   }
   return null;
 }
@@ -126,10 +131,10 @@ function release({ layout, log }: ReleasePorts, holdId: string, reason: string):
 
 /** Determines the methods now available for a quarantined recipient, with the same request as the pipeline. */
 export const createMethodFinder =
-  ({ webmail }: Pick<ReadModels, 'webmail'>, callMain: CallMain): ReleasePorts['possible'] =>
+  ({ webmail }: Pick<ReadModels, 'webmail'>, callMain: CallMain): ReleasePorts['findAvailableMethods'] =>
   async (
     address,
-    toClient,
+    clientKeysOnly,
     { sender: quarantinedSender, heldAtMs: receivedAtMs, reason },
   ): Promise<readonly Method[]> => {
     const sender = webmail.hasServers() ? quarantinedSender : null;
@@ -138,14 +143,14 @@ export const createMethodFinder =
     // The message keeps waiting while a certificate's revocation status is unavailable.
     const facts = await callMain('facts', request).catch(nullIfUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
-    const keys = toClient ? recipientFacts?.client : recipientFacts;
+    const keys = clientKeysOnly ? recipientFacts?.client : recipientFacts;
     if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];
     const needsSms = Object.values(SMS_FAILURES).some((failure) => reason.startsWith(failure));
     const canSignIn = !needsSms || recipientFacts?.sms === 'possible';
     return [
       ...(keys?.certificate ? ['smime' as const] : []),
       ...(keys?.openPgpKey ? ['openpgp' as const] : []),
-      ...(!toClient && canSignIn && recipientFacts?.webmail?.unavailableReason === ''
+      ...(!clientKeysOnly && canSignIn && recipientFacts?.webmail?.unavailableReason === ''
         ? ['webmail' as const]
         : []),
     ];
@@ -167,14 +172,14 @@ export async function applyReleaseRequest(
   request: ReleaseRequest,
 ): Promise<void> {
   return withSealedFile(quarantineFilePath(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
-    const { header, holdReason } = withRequest(file.header, request);
+    const { header, holdReason } = applyRequestToHeader(file.header, request);
     // The same message and recipients give the same hold id, so this overwrites the hold.
     await writeToQuarantine(layout, header, file.octets, header.envelope.recipients, holdReason);
   });
 }
 
 /** The latest request wins, so a release cancels a pending bounce. */
-function withRequest(
+function applyRequestToHeader(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,
 ): { header: SpoolHeader; holdReason: QuarantineReason } {

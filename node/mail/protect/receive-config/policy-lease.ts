@@ -45,7 +45,9 @@ export async function servePolicyLease(
   ]);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
   const socket = await serveValue(policyUntilSocket, respond, onError);
-  return async () => void (await Promise.all([jobs.stop(), socket.close()]));
+  return async () => {
+    await Promise.all([jobs.stop(), socket.close()]);
+  };
 }
 
 function isUpToDate({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {

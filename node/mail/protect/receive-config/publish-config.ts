@@ -60,7 +60,7 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
   );
   const addresses = new Set<string>();
   if (checkedDomains.size > 0) {
-    for (const { address } of users.people()) addresses.add(address.toLowerCase());
+    for (const { address } of users.listEnrolledUsers()) addresses.add(address.toLowerCase());
     // Mail still arrives for former names, and for former employees who have a successor.
     for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
     for (const { address } of delegations.all())
@@ -74,11 +74,14 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
     people: [...addresses]
       .filter((address) => checkedDomains.has(address.slice(address.lastIndexOf('@') + 1)))
       .sort(),
+    // `ruled`: the recipients that exist only in rules. `ownRules` lists the same for each organisation.
     ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {
       const ownRuleSet = policy.get(name).published;
-      const hosted = domains.filter(({ organisation }) => organisation === name).map(({ domain }) => domain);
-      return ownRuleSet ? [{ domains: hosted, ruled: ruleOnlyRecipients(ownRuleSet.book) }] : [];
+      const hostedDomains = domains
+        .filter(({ organisation }) => organisation === name)
+        .map(({ domain }) => domain);
+      return ownRuleSet ? [{ domains: hostedDomains, ruled: ruleOnlyRecipients(ownRuleSet.book) }] : [];
     }),
   };
 }
@@ -93,15 +96,15 @@ const buildConnectionRules = ({ connectionPolicy: { rules, limits } }: ReadModel
 function buildDevicesFile({ devices, certificates: knownCertificates }: ReadModels): DevicesFile {
   const isRevoked = (certificate: DeviceCertificate): boolean =>
     certificate.by === 'fingerprint' && knownCertificates.get(certificate.sha256)?.status === 'revoked';
-  const enabled = devices.all().filter(({ isOn }) => isOn);
-  const authorities = enabled.flatMap(({ certificates }) =>
+  const enabledDevices = devices.all().filter(({ isOn }) => isOn);
+  const trustedCas = enabledDevices.flatMap(({ certificates }) =>
     certificates.flatMap((certificate) =>
       certificate.by === 'name' && certificate.authority !== 'public' ? [certificate.authority] : [],
     ),
   );
   return {
     v: 1,
-    devices: enabled.map(({ name, settings, passwords, certificates }) => ({
+    devices: enabledDevices.map(({ name, settings, passwords, certificates }) => ({
       name,
       senders: settings.senders,
       peers: settings.peers,
@@ -111,7 +114,7 @@ function buildDevicesFile({ devices, certificates: knownCertificates }: ReadMode
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier, untilMs })),
       certificates: certificates.filter((certificate) => !isRevoked(certificate)).map(toPublishedCertificate),
     })),
-    authorities: [...new Set(authorities)].sort(),
+    authorities: [...new Set(trustedCas)].sort(),
   };
 }
 

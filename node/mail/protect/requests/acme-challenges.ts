@@ -13,7 +13,7 @@ import {
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { ChallengeMessage, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
-  challengeResponse,
+  computeChallengeResponse,
   readOrder,
   type StoredOrder,
   serializeOrder,
@@ -54,7 +54,8 @@ export function createChallengeHandler(ports: ChallengePorts): ChallengeHandler 
   async function findOpenRequest({ address, from }: ChallengeMessage): Promise<OpenRequest | null> {
     if (models.externalIssuing.issuers.every(({ protocol }) => protocol !== 'acme')) return null;
     await waitForModels();
-    for (const untilMs = nowMs() + ORDER_WAIT_MS; ; await sleep(POLL_MS)) {
+    const untilMs = nowMs() + ORDER_WAIT_MS;
+    for (;;) {
       const request = findPendingRequest(address);
       if (!request) return null;
       const order = readOrder(request.resume);
@@ -62,18 +63,26 @@ export function createChallengeHandler(ports: ChallengePorts): ChallengeHandler 
         return addressKey(order.challenge.from) === addressKey(from) ? { ...request, order } : null;
       }
       if (nowMs() >= untilMs) return null;
+      await sleep(POLL_MS);
     }
   }
 
-  /** Records the outcome. Returns false if the order has changed in the meantime. */
-  async function record(
+  /** Stores the order, serialised in `resume`. Returns false if it has changed in the meantime. */
+  async function saveOrder(
     { address, spoolId }: Request<MainPort['challengeResponse']>,
     order: StoredOrder,
-    [expectedResume, askAt]: readonly [string, number],
+    { expectedResume, nextPollAt }: { readonly expectedResume: string; readonly nextPollAt: number },
   ): Promise<boolean> {
     const at = nowMs();
     const resume = serializeOrder(order);
-    const command = { type: 'PutOffExternalRequest', askAt, why: '', resume, expectedResume, at } as const;
+    const command = {
+      type: 'DeferExternalRequest',
+      askAt: nextPollAt,
+      why: '',
+      resume,
+      expectedResume,
+      at,
+    } as const;
     const stream = externalRequestStream(address);
     const requestId = `challenge|${spoolId}|${addressKey(address)}`;
     const meta = nodeMeta(node, requestId, 'ACME challenge from a CA', at);
@@ -91,19 +100,21 @@ export function createChallengeHandler(ports: ChallengePorts): ChallengeHandler 
       if (problem !== null) {
         // Record only the first problem: anyone can send such messages, each with a different fault.
         if (!order.answered && order.problem === undefined) {
-          await record(message, { ...order, problem }, [resume, askAt]);
+          await saveOrder(message, { ...order, problem }, { expectedResume: resume, nextPollAt: askAt });
         }
         return null;
       }
-      const response = challengeResponse(order, message.token);
+      const response = computeChallengeResponse(order, message.token);
       if (order.answered?.response === response) {
         // Respond again for the same message, whose first run may not have completed.
         return order.answered.mail === spoolId ? response : null;
       }
       const { problem: _, ...rest } = order;
       const atMs = nowMs();
-      const answered = { ...rest, answered: { mail: spoolId, response, atMs } };
-      return (await record(message, answered, [resume, atMs])) ? response : null;
+      const answeredOrder = { ...rest, answered: { mail: spoolId, response, atMs } };
+      return (await saveOrder(message, answeredOrder, { expectedResume: resume, nextPollAt: atMs }))
+        ? response
+        : null;
     },
   };
 }

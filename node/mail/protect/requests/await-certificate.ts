@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { listIssuersForAddress } from '#domain/pki/certificates/external-issuers.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import {
   acceptsOrders,
   findIssuerForUser,
@@ -17,7 +17,7 @@ import {
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { CERTIFICATE_PENDING } from '../workers/fault.ts';
 
-const REASON = "the sender's certificate from the external CA has not arrived yet";
+const WAIT_REASON = "the sender's certificate from the external CA has not arrived yet";
 const POLL_MS = 1000;
 
 class CertificatePending extends Error {
@@ -35,15 +35,15 @@ export interface CertificateWaits {
   check(address: string, keyId: string, receivedAtMs: number): Promise<void>;
   /** Whether a message that is to be signed would have to wait. */
   wouldWait(address: string, receivedAtMs: number): boolean;
-  isAwaited(address: string): boolean;
+  hasWaitingMessage(address: string): boolean;
   /** Retries the waiting messages as soon as a wait is over. `reasons` says why messages are deferred, by spool ID. */
   releaseJob(reasons: ReadonlyMap<string, string>, retry: (spoolId: string) => void): Job;
 }
 
 export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
   const { models, nowMs, waitMs, isWritable } = ports;
-  /** When the user's last waiting message stops waiting. */
-  const awaitedUntil = new Map<string, number>();
+  /** By address: the latest deadline of the user's waiting messages. */
+  const waitDeadlines = new Map<string, number>();
 
   const mayWait = (address: string): boolean =>
     listIssuersForAddress(models.externalIssuing.issuers, address).some(
@@ -51,8 +51,8 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
     );
 
   /** The key with which the user signs, if the built-in CA certified it. */
-  function builtInKeyId(address: string): string | null {
-    const signature = currentSmimeKeys(models, address, nowMs(), 0)?.signature;
+  function findBuiltInKeyId(address: string): string | null {
+    const signature = selectCurrentSmimeKeys(models, address, nowMs(), 0)?.signature;
     return signature && models.certificates.get(signature.certificate)?.origin === 'own-ca'
       ? signature.keyId
       : null;
@@ -61,7 +61,7 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
   /** A message does not wait for an order that was rejected or cannot be placed. */
   function isCertificateExpected(address: string): boolean {
     const user = models.users.findEnrolled(address);
-    if (!user || !mayWait(address) || builtInKeyId(address) === null) return false;
+    if (!user || !mayWait(address) || findBuiltInKeyId(address) === null) return false;
     const pending = findPendingIssuer(models, address);
     if (pending) return pending.whilePending === 'wait';
     const latest = models.certificates.get(
@@ -81,27 +81,29 @@ export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
       const address = addressKey(author);
       // A clock that was set back must not extend the wait.
       if (!mayWait(address) || Math.abs(nowMs() - receivedAtMs) >= waitMs) return;
-      if (builtInKeyId(address) !== keyId) return;
+      if (findBuiltInKeyId(address) !== keyId) return;
       await prefetchDirectoryData(ports, [address]);
       // If the certificate has arrived during the lookup, the next attempt uses it.
-      const mustWait = isCertificateExpected(address) ? await isWritable() : builtInKeyId(address) === null;
+      const mustWait = isCertificateExpected(address)
+        ? await isWritable()
+        : findBuiltInKeyId(address) === null;
       if (!mustWait) return;
-      awaitedUntil.set(address, Math.max(awaitedUntil.get(address) ?? 0, receivedAtMs + waitMs));
-      throw new CertificatePending(REASON);
+      waitDeadlines.set(address, Math.max(waitDeadlines.get(address) ?? 0, receivedAtMs + waitMs));
+      throw new CertificatePending(WAIT_REASON);
     },
     wouldWait: (address, receivedAtMs) =>
       Math.abs(nowMs() - receivedAtMs) < waitMs && isCertificateExpected(addressKey(address)),
-    isAwaited: (address) => awaitedUntil.has(addressKey(address)),
+    hasWaitingMessage: (address) => waitDeadlines.has(addressKey(address)),
     releaseJob: (reasons, retry) => ({
       name: 'release messages that waited for a certificate',
       intervalMs: POLL_MS,
       run() {
-        const finished = [...awaitedUntil].filter(
+        const finished = [...waitDeadlines].filter(
           ([address, untilMs]) => untilMs <= nowMs() || !isCertificateExpected(address),
         );
-        for (const [address] of finished) awaitedUntil.delete(address);
+        for (const [address] of finished) waitDeadlines.delete(address);
         if (finished.length > 0)
-          for (const [spoolId, reason] of reasons) if (reason === REASON) retry(spoolId);
+          for (const [spoolId, reason] of reasons) if (reason === WAIT_REASON) retry(spoolId);
       },
     }),
   };

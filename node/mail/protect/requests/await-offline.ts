@@ -21,7 +21,7 @@ export function retryUntilOffline<Request, Response extends PdfPasswordResponse 
   return async (request) => {
     let response = await handle(request);
     const deadlineMs = performance.now() + WAIT_MS_MAX;
-    while (response.kind === 'waits' && response.why === 'quorum' && performance.now() < deadlineMs) {
+    while (response.kind === 'deferred' && response.reason === 'quorum' && performance.now() < deadlineMs) {
       const [{ obstacle }, { active, untilMs }] = await Promise.all([
         ledger.status(),
         ledger.offline.status(),

@@ -23,13 +23,13 @@ export function hasContentConditions(ruleSet: RuleSet): boolean {
 /** The organisation's own draft, and the shared one while the shared rules apply to it. */
 export function listContentDrafts(
   policy: PolicyProjection,
-  { organisation, known }: Request<MainPort['contentDrafts']>,
+  { organisation, cachedDrafts }: Request<MainPort['contentDrafts']>,
 ): Result<MainPort['contentDrafts']> {
   const owners = policy.get(organisation).published ? [organisation] : [organisation, null];
   return owners.flatMap((owner) => {
     const { draft, version } = policy.get(owner);
     if (!draft || !hasContentConditions(draft.book)) return [];
-    const isCached = known.some((cached) => cached.owner === owner && cached.version === version);
+    const isCached = cachedDrafts.some((cached) => cached.owner === owner && cached.version === version);
     return [{ owner, version, ...(!isCached && { ruleSet: draft.book }) }];
   });
 }

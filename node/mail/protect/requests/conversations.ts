@@ -1,9 +1,12 @@
-/** Looks up whether a message belongs to a protected conversation. */
+/**
+ * Looks up whether a message belongs to a protected conversation.
+ * Marks are bit flags, stored by Message-ID, that record how an earlier message was protected.
+ */
 
 import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { parseConversationReference } from '#domain/mail/conversation-reference.ts';
-import { BARE_FORWARD_KEY, presumedKey, TAG_KEY, UNREAD_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
+import { BARE_FORWARD_KEY, presumedKey, TAG_KEY, UNREADABLE_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
 import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
@@ -56,7 +59,7 @@ export function presumeMarksIfPartitioned(
 export function isPresumedProtected(ports: ConversationPorts, request: FactsRequest): boolean {
   if (request.zone !== 'inside' || !request.thread?.referenced.length) return false;
   const state = ports.hasOtherGateways?.() ? ports.conversations.state() : 'complete';
-  if (state === 'complete' || !mayFollowOwnMessage(ports, request) || !hasConversationRule(ports))
+  if (state === 'complete' || !mayReferenceInternalMessage(ports, request) || !hasConversationRule(ports))
     return false;
   if (state === 'incomplete') return true;
   throw Object.assign(new Error('an earlier message of the conversation may be waiting for a takeover'), {
@@ -70,16 +73,19 @@ const hasConversationRule = ({ models }: ConversationPorts): boolean =>
     .some((condition) => 'protectedConversation' in condition);
 
 /** No gateway can add a reference to the copy in Sent Items, so the domains of the IDs are the only sign. */
-function mayFollowOwnMessage({ models }: ConversationPorts, { thread, claim, cloud }: FactsRequest): boolean {
+function mayReferenceInternalMessage(
+  { models }: ConversationPorts,
+  { thread, claim, cloud }: FactsRequest,
+): boolean {
   const { referenced = [], own = [] } = thread ?? {};
   const isMailDomain = (domain: string): boolean => models.users.findDomain(`postmaster@${domain}`) !== null;
   // A redirected message has the ID that its external author gave it.
-  const ownSystems = extractIdDomains(claim.isForwarded ? [] : own)
+  const internalMailDomains = extractIdDomains(claim.isForwarded ? [] : own)
     .filter((domain) => !isMailDomain(domain))
     .map(parentDomain);
   const isInternalDomain = (domain: string): boolean =>
     isMailDomain(domain) ||
-    ownSystems.includes(domain) ||
+    internalMailDomains.includes(domain) ||
     (cloud !== undefined && CLOUD_ID_DOMAIN.test(domain));
   const domains = extractIdDomains(referenced);
   return (
@@ -122,8 +128,8 @@ function inferMarksFromTag(
 
 /** Recognises our own Message-IDs without a record, which may have expired, predate the upgrade or be on another gateway. */
 function inferMarksFromId({ models, settings }: ConversationPorts, key: string): Marks {
-  if (key === UNREAD_MESSAGE_KEY) return MARK.encrypted;
-  if (models.contact.wasEverOpen && VISITOR_ID.test(key)) return MARK.visitor;
+  if (key === UNREADABLE_MESSAGE_KEY) return MARK.encrypted;
+  if (models.contact.wasEverEnabled && VISITOR_ID.test(key)) return MARK.visitor;
   const reference = parseConversationReference(key);
   if (reference && models.users.findDomain(`postmaster@${reference.domain}`) !== null) return reference.marks;
   const domain = PORTAL_ID.exec(key)?.[1];
@@ -148,6 +154,8 @@ export function pruneConversationsJob({
     intervalMs: HOUR_MS,
     runAtStart: true,
     run: () =>
-      conversations.prune(retention.accepts(nowMs()) ? nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) : 0),
+      conversations.prune(
+        retention.allowsDeletion(nowMs()) ? nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) : 0,
+      ),
   };
 }

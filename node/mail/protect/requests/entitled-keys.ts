@@ -35,17 +35,17 @@ export function listUserAddresses(models: ReadModels, address: string): string[]
   );
 }
 
-/** The personal keys of `addresses`, and the domain keys of those in `withDomain`. Retired and expired keys are included. */
+/** The personal keys of `addresses`, and the domain keys of those in `domainKeyAddresses`. Retired and expired keys are included. */
 export function collectDecryptKeys(
   models: ReadModels,
   addresses: readonly string[],
-  withDomain: readonly string[],
+  domainKeyAddresses: readonly string[],
 ): DecryptKeys {
   const certificates = addresses.flatMap((name) =>
-    listDecryptionCertificates(models, name, withDomain.includes(name)),
+    listDecryptionCertificates(models, name, domainKeyAddresses.includes(name)),
   );
   const openPgp = addresses.flatMap((name) =>
-    listDecryptionOpenPgpKeys(models, name, withDomain.includes(name)),
+    listDecryptionOpenPgpKeys(models, name, domainKeyAddresses.includes(name)),
   );
   return {
     decryptCertificates: [
@@ -69,7 +69,7 @@ function withoutInheritedKeys(
     if (key?.facts.owner.kind !== 'person') return true;
     const { address } = key.facts.owner;
     // A key of any other address is here because an operator assigned it.
-    return !ownAddresses.has(addressKey(address)) || key.since >= directory.takenAtMs(address);
+    return !ownAddresses.has(addressKey(address)) || key.since >= directory.reassignedAtMs(address);
   };
   return {
     decryptCertificates: keys.decryptCertificates.filter(isOwn),
@@ -82,16 +82,17 @@ export async function findEntitledKeys(
   { address, ciphertext }: Request<MainPort['entitledKeys']>,
 ): Promise<Result<MainPort['entitledKeys']>> {
   const addresses = listUserAddresses(models, address);
-  const collectKeys = (withDomain: readonly string[]): DecryptKeys =>
-    withoutInheritedKeys(models, addresses, collectDecryptKeys(models, addresses, withDomain));
-  const personal = collectKeys([]);
-  if (countKeys(collectKeys(addresses)) === countKeys(personal)) return { ...personal, isUnconfirmed: false };
+  const collectKeys = (domainKeyAddresses: readonly string[]): DecryptKeys =>
+    withoutInheritedKeys(models, addresses, collectDecryptKeys(models, addresses, domainKeyAddresses));
+  const personalKeys = collectKeys([]);
+  if (countKeys(collectKeys(addresses)) === countKeys(personalKeys))
+    return { ...personalKeys, isUnconfirmed: false };
   const { deliveries, isComplete } = await findDeliveries(ciphertext);
   const confirmed = addresses.filter((name) =>
     deliveries.some(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
-        atMs >= models.directory.takenAtMs(name) &&
+        atMs >= models.directory.reassignedAtMs(name) &&
         userAddressVariants(models, recipient).some((alias) => addressKey(alias) === addressKey(name)),
     ),
   );

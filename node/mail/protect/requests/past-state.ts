@@ -101,7 +101,7 @@ export function createPastStates(ports: Ports): PastStates {
       replays.delete(usedReplay[0]);
     }
     const texts = openTextFile(ports.layout.modelTexts, { isPersistent: false });
-    texts.successor(); // Closes the file once nothing refers to it.
+    texts.createSuccessor(); // Closes the file once nothing refers to it.
     const models = new ReadModels(texts);
     const result = replayInto(ports.ledger, models, position).then(() => ({
       models,
@@ -114,7 +114,7 @@ export function createPastStates(ports: Ports): PastStates {
     return replay;
   }
 
-  async function stateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
+  async function loadStateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
     const replay = replays.get(position) ?? startReplay(position);
     const state = await withTimeout(replay.result, REPLAY_WAIT_MS);
     if (state === null) throw replayPendingError();
@@ -162,9 +162,10 @@ export function createPastStates(ports: Ports): PastStates {
       ? changesByTime(atMs, isAdopted)
       : changesByPosition(position, atMs, isAdopted));
     if (changes === null) return null;
-    const [first] = changes;
-    const last = first ? first.position - 1n : (position ?? 0n);
-    const { models, directory } = first || ports.models.position < last ? await stateAt(last) : ports;
+    const [firstChange] = changes;
+    const lastUnchangedPosition = firstChange ? firstChange.position - 1n : (position ?? 0n);
+    const needsReplay = firstChange !== undefined || ports.models.position < lastUnchangedPosition;
+    const { models, directory } = needsReplay ? await loadStateAt(lastUnchangedPosition) : ports;
     const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
     return { models, directory, validator: createCertificateValidator(models, validate, () => atMs) };
   };
@@ -182,8 +183,8 @@ const replayPendingError = (): Error =>
 function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): Ports['validate'] {
   return {
     ...validate,
-    statusOf: async (query) =>
-      (await validate.statusOf(query)).map((status) =>
+    getPathStatuses: async (query) =>
+      (await validate.getPathStatuses(query)).map((status) =>
         status.kind === 'revoked' && status.atMs > sinceMs ? { kind: 'good', untilMs: 0 } : status,
       ),
   };
@@ -223,7 +224,7 @@ function createChangeFinder(
     const isContinued = end === base.head;
     const changes = isContinued ? [...base.changes, ...found] : found;
     lastSearch = { since: isContinued ? base.since : since, head, changes };
-    const first = changes.findIndex((change) => change[field] > since);
-    return first === -1 ? [] : changes.slice(first);
+    const firstIndex = changes.findIndex((change) => change[field] > since);
+    return firstIndex === -1 ? [] : changes.slice(firstIndex);
   };
 }

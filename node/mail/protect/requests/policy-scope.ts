@@ -23,9 +23,9 @@ export const createListenerOrganisationLookup =
 
 export interface PolicyScope {
   /** The rule set for the message as a whole. */
-  readonly ruleBook: RuleSetRef;
-  readonly newRuleBooks: readonly SentRuleSet[];
-  forRecipient(recipient: string): RuleSetRef;
+  readonly ruleSetRef: RuleSetRef;
+  readonly newRuleSets: readonly SentRuleSet[];
+  getRecipientRuleSet(recipient: string): RuleSetRef;
   /** Whether the address belongs to the sending organisation or, for incoming mail, to any organisation. */
   isInternal(address: string): boolean;
   readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersVersion'>;
@@ -50,17 +50,19 @@ function changedDomainOwners(
   return { domainOwners: ownersVersion === request.ownersVersion ? {} : owners, ownersVersion };
 }
 
-/** `boundTo` is the organisation that the listener is bound to; if null, it is derived from the message. */
+/** If `listenerOrganisation` is null, the organisation is derived from the message. */
 export function resolvePolicyScope(
   models: ReadModels,
   request: FactsRequest,
-  boundTo: string | null,
+  listenerOrganisation: string | null,
 ): PolicyScope {
   const { sender, claim, zone, recipients } = request;
   const findOrganisation = (address: string): string | null => models.users.findOrganisation(address);
   const isInside = zone === 'inside';
   const sendingOrganisation = isInside
-    ? (boundTo ?? resolveMessageOrganisation(claim, sender, findOrganisation) ?? FIRST_ORGANISATION)
+    ? (listenerOrganisation ??
+      resolveMessageOrganisation(claim, sender, findOrganisation) ??
+      FIRST_ORGANISATION)
     : null;
   const usedRuleSets = new Map<string, SentRuleSet>();
   const selectRuleSet = (organisation: string): RuleSetRef => {
@@ -77,17 +79,17 @@ export function resolvePolicyScope(
     recipients.map((address) => [address, selectRuleSet(resolveOrganisation(address))]),
   );
   const [first] = ruleSetByRecipient.values();
-  const ruleBook =
+  const ruleSetRef =
     sendingOrganisation === null
       ? (first ?? selectRuleSet(FIRST_ORGANISATION))
       : selectRuleSet(sendingOrganisation);
   const senderOrganisation = sender === null ? null : findOrganisation(sender);
   return {
-    ruleBook,
-    newRuleBooks: [...usedRuleSets.values()].filter(
+    ruleSetRef,
+    newRuleSets: [...usedRuleSets.values()].filter(
       ({ position }) => !request.cachedRuleSets.includes(position),
     ),
-    forRecipient: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleBook,
+    getRecipientRuleSet: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleSetRef,
     isInternal: (address) => {
       const owner = findOrganisation(address);
       return sendingOrganisation === null ? owner !== null : owner === sendingOrganisation;

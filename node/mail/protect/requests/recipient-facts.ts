@@ -6,7 +6,11 @@ import type { ClientKeys } from '#domain/mail/classify.ts';
 import { computePdfFacts, type PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
 import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
-import { capabilitiesInUse, mandatoryProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
+import {
+  getEffectiveCapabilities,
+  mandatoryProfile,
+  type ProfileName,
+} from '#domain/pki/partners/partner.ts';
 import { type FailedLookup, type SignMethod, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import { joinReasons, reason } from '#domain/policy/reasons.ts';
 import { type DelegationState, resolveDelegates } from '#domain/users/delegation.ts';
@@ -86,7 +90,7 @@ async function findEncryptionKeys(
 }
 
 /** The attributes and groups that an organisation's rules may test. */
-export const visibleUserFacts = (
+export const getVisibleUserFacts = (
   { models, directory }: Pick<RecipientPorts, 'models' | 'directory'>,
   { restrictedTo }: FactsRequest,
   organisation: string,
@@ -102,12 +106,12 @@ export async function gatherRecipientKeys(
 ): Promise<RecipientKeys> {
   const { models } = ports;
   const nowMs = ports.nowMs();
-  const names = models.keyAssignments.listAddressVariants(address);
-  const ownNames = userAddressVariants(models, address);
-  const strictProfile = names
+  const addressVariants = models.keyAssignments.listAddressVariants(address);
+  const userAddresses = userAddressVariants(models, address);
+  const strictProfile = addressVariants
     .map((name) => mandatoryProfile(models.partners.getEffective(name)))
     .find((profile) => profile !== null);
-  const { organisation } = scope.forRecipient(address);
+  const { organisation } = scope.getRecipientRuleSet(address);
   const { discovered, ...found } = await findEncryptionKeys(
     ports,
     address,
@@ -115,7 +119,7 @@ export async function gatherRecipientKeys(
     organisation,
     request.allowedMethods?.get(address),
   );
-  const hasOneKind = !discovered && Boolean(found.certificate.found) !== Boolean(found.openPgp.found);
+  const hasSingleKeyType = !discovered && Boolean(found.certificate.found) !== Boolean(found.openPgp.found);
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const failedLookup =
     discovered?.unusable ??
@@ -125,42 +129,49 @@ export async function gatherRecipientKeys(
   const searchSummary = ports.search.getSummary(address);
   const isInternal = scope.isInternal(address);
   const language = getAddressLanguage(models, address);
-  const person = scope.reentersGateway(address)
+  const userFacts = scope.reentersGateway(address)
     ? UNLISTED
-    : visibleUserFacts(ports, request, organisation, address);
+    : getVisibleUserFacts(ports, request, organisation, address);
   return {
     address,
     language,
     notices: models.notices.findTemplate(address, models.users.findOrganisation(address))?.[language],
-    ruleSet: scope.forRecipient(address),
+    ruleSet: scope.getRecipientRuleSet(address),
     isInternal,
     enrolled: isInternal && models.users.findEnrolled(address) !== null,
     isSenderInOtherOrganisation: scope.isSenderInOtherOrganisation(address),
-    person,
+    user: userFacts,
     comesBack: scope.reentersGateway(address),
     certificate: certificate.found,
     noCertificateReason: certificate.reason,
     ...(failedLookup && { failedLookup }),
     ...(discovered && { hasOnlyDomainKey: true }),
-    ...(hasOneKind && isDiscoverable(models, address) && { mayUseDomainKey: true }),
-    capabilities: names.map((name) => getCapabilities(models, name)).find((value) => value !== null) ?? null,
-    form: names.map((name) => models.partners.getEffective(name).form).find((value) => value !== undefined),
+    ...(hasSingleKeyType && isDiscoverable(models, address) && { mayUseDomainKey: true }),
+    capabilities:
+      addressVariants.map((name) => getCapabilities(models, name)).find((value) => value !== null) ?? null,
+    form: addressVariants
+      .map((name) => models.partners.getEffective(name).form)
+      .find((value) => value !== undefined),
     openPgpKey: openPgp.found,
     noOpenPgpKeyReason: openPgp.reason,
     ...(isInternal && { client: await resolveClientKeys(ports, address, nowMs) }),
     keySearch: discovered ? joinReasons([searchSummary, discovered.origin].filter(Boolean)) : searchSummary,
     // `name+tag@` is the same user, so the keys of both names may decrypt.
-    decryptCertificates: ownNames.flatMap((name) => listDecryptionCertificates(models, name)),
-    decryptOpenPgp: ownNames.flatMap((name) => listDecryptionOpenPgpKeys(models, name)),
+    decryptCertificates: userAddresses.flatMap((name) => listDecryptionCertificates(models, name)),
+    decryptOpenPgp: userAddresses.flatMap((name) => listDecryptionOpenPgpKeys(models, name)),
     pdf: gatherPdfFacts(models, request, scope, address, nowMs),
     ...gatherWebmailFacts(models, request, scope, address),
-    ...(await gatherSmsFacts(ports, request.sender, address, person)),
+    ...(await gatherSmsFacts(ports, request.sender, address, userFacts)),
     ...(strictProfile && { exactProfile: strictProfile }),
   };
 }
 
 /** The earliest and the latest possible time, each with a validator for it. Empty while the clock is trusted. */
-function clockBoundValidators({ clock, nowMs, validator }: RecipientPorts): [number, EncryptionValidator][] {
+function createClockBoundValidators({
+  clock,
+  nowMs,
+  validator,
+}: RecipientPorts): [number, EncryptionValidator][] {
   const uncertainty = clock?.uncertainty();
   return (uncertainty ? timeBounds(nowMs(), uncertainty) : []).map((atMs) => [
     atMs,
@@ -179,7 +190,7 @@ async function findClockDependentKeys(
   { certificate, openPgp }: EncryptionKeys,
 ): Promise<FailedLookup | undefined> {
   const methods = new Set<FailedLookup['methods'][number]>();
-  for (const [atMs, validator] of clockBoundValidators(ports)) {
+  for (const [atMs, validator] of createClockBoundValidators(ports)) {
     const keysAtBound = await findPartnerKeys(
       { models: ports.models, validator },
       address,
@@ -196,7 +207,7 @@ async function findClockDependentKeys(
 
 async function resolveClientKeys(ports: RecipientPorts, address: string, nowMs: number): Promise<ClientKeys> {
   const currentKeys = await findClientKeys(ports.models, address, ports.validator, nowMs);
-  for (const [atMs, validator] of clockBoundValidators(ports)) {
+  for (const [atMs, validator] of createClockBoundValidators(ports)) {
     const keysAtBound = await findClientKeys(ports.models, address, validator, atMs);
     if (
       (keysAtBound.certificate && !currentKeys.certificate) ||
@@ -208,7 +219,7 @@ async function resolveClientKeys(ports: RecipientPorts, address: string, nowMs: 
 }
 
 function getCapabilities(models: ReadModels, address: string): AlgorithmIdentifier[] | null {
-  const capabilities = capabilitiesInUse(models.partners.getEffective(address));
+  const capabilities = getEffectiveCapabilities(models.partners.getEffective(address));
   return (
     capabilities?.map(({ oid, parameters }) => ({
       oid,
@@ -229,22 +240,30 @@ function gatherWebmailFacts(
 ): Pick<RecipientKeys, 'webmail'> {
   const { webmail } = models;
   if (!webmail.hasServers()) return {};
-  const servers = webmail.servers().length;
-  const senderIsOurs = mayReceivePasswords(sender, scope);
+  const serverCount = webmail.servers().length;
+  const isSenderInternal = mayReceivePasswords(sender, scope);
   const storedAccount = getCurrentAccountForSender(models, recipient, sender ?? '');
   const isDryRun = restrictedTo !== undefined;
   const belongsToOtherOrganisation = isForeignAccount(
     models,
     storedAccount,
-    scope.forRecipient(recipient).organisation,
+    scope.getRecipientRuleSet(recipient).organisation,
     isDryRun,
   );
   // A real message must still end when the invitation that it waits for expires.
   const account = belongsToOtherOrganisation
-    ? { ...webmailAccountDecider.zero, closed: isDryRun ? null : storedAccount.closed }
+    ? { ...webmailAccountDecider.initialState, closed: isDryRun ? null : storedAccount.closed }
     : storedAccount;
   const { policy } = webmail;
-  const facts = computeWebmailFacts({ sender, senderIsOurs, zone, receivedAt, account, servers, policy });
+  const facts = computeWebmailFacts({
+    sender,
+    isSenderInternal,
+    zone,
+    receivedAt,
+    account,
+    serverCount,
+    policy,
+  });
   if (belongsToOtherOrganisation && storedAccount.status === 'open')
     return { webmail: { ...facts, belongsToOtherOrganisation } };
   const resetNeedsApproval =
@@ -268,10 +287,10 @@ function gatherPdfFacts(
   );
   return computePdfFacts({
     sender,
-    senderIsOurs: mayReceivePasswords(sender, scope),
+    isSenderInternal: mayReceivePasswords(sender, scope),
     zone,
-    pair: models.pdf.pair(pairSender, recipient),
-    invitation: models.pdf.invitation(pairSender, recipient),
+    pair: models.pdf.getPair(pairSender, recipient),
+    invitation: models.pdf.getInvitation(pairSender, recipient),
     receivedAt: receivedAtMs,
     at: nowMs,
   });
@@ -322,7 +341,7 @@ function findDelegation(models: ReadModels, absentUser: string, atMs: number): D
   const found = userAddressVariants(models, absentUser)
     .flatMap((name) => listOwnerAddresses(models, name))
     // A delegation from before the address was reassigned belongs to its previous owner.
-    .filter((address) => delegations.changedAtMs(address) >= directory.takenAtMs(address))
+    .filter((address) => delegations.changedAtMs(address) >= directory.reassignedAtMs(address))
     .map((address) => delegations.get(address));
   return (
     found.find((delegation) => delegation !== null && delegation.from <= atMs && atMs < delegation.until) ??
@@ -335,10 +354,16 @@ export function listOwnerAddresses(
   { directory, users }: Pick<ReadModels, 'directory' | 'users'>,
   address: string,
 ): string[] {
-  const listed = directory.listAddresses(address);
-  const { present: currentAddresses, former } = directory.listAccountAddresses(address);
+  const directoryAddresses = directory.listAddresses(address);
+  const { current: currentAddresses, former } = directory.listAccountAddresses(address);
   // An operator may have reassigned it to someone who is in no list.
   const isReassigned = (alias: string): boolean => users.findEnrolled(alias)?.byOperator === true;
-  if (former.includes(entryKey(address)) && isReassigned(address)) return listed;
-  return [...new Set([...listed, ...currentAddresses, ...former.filter((alias) => !isReassigned(alias))])];
+  if (former.includes(entryKey(address)) && isReassigned(address)) return directoryAddresses;
+  return [
+    ...new Set([
+      ...directoryAddresses,
+      ...currentAddresses,
+      ...former.filter((alias) => !isReassigned(alias)),
+    ]),
+  ];
 }

@@ -2,7 +2,7 @@
 
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 
 /** Other gateways offer their marks every two seconds (node/cluster/peer/conversation-replication.ts). */
 const CATCH_UP_MS = 5000;
@@ -76,8 +76,8 @@ export class ReplyOrder {
     const keys = referenced.filter((key) => key !== this.#messageIds.get(spoolId));
     if (keys.length === 0) return null;
     if (this.#nowMs() < this.#caughtUpAtMs) return 'the gateway is catching up on protected conversations';
-    const arrivedAtMs = spooledAtMs(spoolId) ?? 0;
-    const isOlder = (otherId: string): boolean => (spooledAtMs(otherId) ?? 0) < arrivedAtMs;
+    const arrivedAtMs = parseSpoolIdTime(spoolId) ?? 0;
+    const isOlder = (otherId: string): boolean => (parseSpoolIdTime(otherId) ?? 0) < arrivedAtMs;
     for (const [otherId, { deadlineMs, parsed }] of [...this.#unparsed]) {
       const waitMs = deadlineMs - this.#nowMs();
       if (waitMs > 0 && isOlder(otherId)) await withTimeout(parsed.promise, waitMs);

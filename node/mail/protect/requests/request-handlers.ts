@@ -70,7 +70,7 @@ import {
 import { findEntitledKeys } from './entitled-keys.ts';
 import type { PastStates } from './past-state.ts';
 import { type PolicyScope, resolvePolicyScope } from './policy-scope.ts';
-import { findAbsence, findPartnerKeys, gatherRecipientKeys, visibleUserFacts } from './recipient-facts.ts';
+import { findAbsence, findPartnerKeys, gatherRecipientKeys, getVisibleUserFacts } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
@@ -83,15 +83,15 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly handleAnnouncement: AnnouncementHandler;
   readonly importOpenPgpKey: ImportOpenPgpKey;
   /** Absent in a dry run, which records nothing. */
-  readonly activateFor?: (recipients: readonly string[]) => Promise<void>;
+  readonly activateCertificates?: (recipients: readonly string[]) => Promise<void>;
   readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
   readonly phoneNumber?: Handlers<MainPort>['phoneNumber'];
   /** Whether the keys with these IDs have been stored. */
-  readonly areKept: (ids: readonly string[]) => Promise<boolean>;
+  readonly areKeysStored: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;
   readonly mailbox: MailboxHandler;
   /** Recalls a message. */
-  readonly takeBack: (request: RecallRequest) => Promise<RecallResponse>;
+  readonly recall: (request: RecallRequest) => Promise<RecallResponse>;
   readonly recalledWhileWaiting: (
     message: Request<MainPort['recalledWhileWaiting']>,
   ) => Promise<readonly string[]>;
@@ -112,7 +112,7 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   /** If absent, no message waits for a certificate. */
   readonly certificateWaits?: Pick<CertificateWaits, 'check' | 'wouldWait'>;
   /** The organisation that a listener is bound to; null if it is shared. */
-  readonly organisationOfListener: (listener: string) => string | null;
+  readonly findListenerOrganisation: (listener: string) => string | null;
 }
 
 export function createRequestHandler(ports: HandlerPorts): CallMain {
@@ -122,7 +122,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     challengeResponse: async (message) => ({ response: await ports.challenges.respond(message) }),
     facts: async (params) => {
       const waitReason = await awaitOriginals(ports, params);
-      await ports.activateFor?.(params.recipients);
+      await ports.activateCertificates?.(params.recipients);
       const facts = await gatherFacts(ports, params);
       const { referenced = [], own = [] } = params.thread ?? {};
       const isRedirected =
@@ -141,12 +141,12 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       return { hasOtherGateways: ports.hasOtherGateways?.() ?? false };
     },
     factsAtAcceptance: (params) => factsAtAcceptance(ports, params),
-    people: async ({ addresses }) => {
+    lookUpUsers: async ({ addresses }) => {
       await ports.directory.prefetch(addresses);
       return null;
     },
-    tlsMethod: async ({ address, isThroughCloud }) =>
-      (await ports.lookUpTls?.(address, { isThroughCloud })) ?? { level: null, cause: '' },
+    tlsMethod: async ({ address, isThroughCloud: isCloudRouted }) =>
+      (await ports.lookUpTls?.(address, { isCloudRouted })) ?? { level: null, cause: '' },
     signingKeys: (params) => getSigningKeys(ports, params),
     keysToSend: async ({ address, kinds, ...message }) => {
       if (kinds.includes('smime')) await getSigningKeys(ports, { address, method: 'smime', ...message });
@@ -156,7 +156,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     timeStamp: (params) => ports.timeStamp(params),
     readDocuments: (params) =>
       ports.readDocuments?.(params) ?? Promise.reject(readerUnavailable('there is no document reader')),
-    announced: async (params) => {
+    announceSigner: async (params) => {
       ports.handleAnnouncement(params);
       return null;
     },
@@ -167,7 +167,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     wantsFirstUse: async ({ address, id }) =>
       ports.firstUse !== undefined && isEligibleForFirstUse(ports.models, address, id),
     firstUse: async (offer) => (await ports.firstUse?.(offer)) ?? 'log-unavailable',
-    areKept: ({ ids }) => ports.areKept(ids),
+    areKeysStored: ({ ids }) => ports.areKeysStored(ids),
     keySources: async ({ address, methods }) => {
       const { sources: allSources, waitMs } = ports.models.keySearch.search;
       const sources = ports.search.listDueSources(address, methods);
@@ -178,7 +178,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
           (await listAvailableMethods(ports, address)).length > 0);
       return { sources, waitMs, hasKey };
     },
-    askKeySource: ({ source, address, withinMs }) => ports.search.query(source, address, withinMs),
+    queryKeySource: ({ source, address, timeoutMs }) => ports.search.query(source, address, timeoutMs),
     partnerKey: async ({ fingerprint }) => {
       const key = ports.models.partnerKeys.getWithContents(fingerprint);
       return key && key.status !== 'revoked' ? fromBase64Url(key.facts.publicKey) : null;
@@ -188,12 +188,12 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
       if (found.mail && !ports.clock?.uncertainty())
         ports.search.markUsed(found.source, found.address, found.problem);
-      return { possible: await listAvailableMethods(ports, found.address) };
+      return { availableMethods: await listAvailableMethods(ports, found.address) };
     },
     phoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,
     pdfPassword: (params) => ports.pdfPassword(params),
     mailbox: (params) => ports.mailbox(params),
-    takeBack: (params) => ports.takeBack(params),
+    recall: (params) => ports.recall(params),
     letterhead: async (notice) => findLetterhead(ports.models, notice),
     correspondence: async (latest) => {
       rememberCorrespondence(latest);
@@ -202,7 +202,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     recalledWhileWaiting: (params) => ports.recalledWhileWaiting(params),
     uploadLinks: async (params) => (await ports.uploadLinks?.(params)) ?? new Map(),
     contentDrafts: async (params) => listContentDrafts(ports.models.policy, params),
-    alertTurn: async ({ to, rules }) => checkAlertQuota(to, rules),
+    takeAlertQuota: async ({ to, rules }) => checkAlertQuota(to, rules),
     entitledKeys: (params) => findEntitledKeys(ports, params),
     openPgpSigners: async (params) => findOpenPgpSigners(ports.models, params),
     mailSigning: async ({ version }) => {
@@ -233,8 +233,10 @@ async function validateSigner(
   const result = await validator.validateSigner(query);
   if (!uncertainty) return result;
   const [earliestMs] = timeBounds(nowMs(), uncertainty);
-  const earlier = query.isProven ? result : await validator.validateSigner({ ...query, atMs: earliestMs });
-  if (result.problem !== earlier.problem || result.problem === 'revocation-unknown')
+  const earliestResult = query.isTimeProven
+    ? result
+    : await validator.validateSigner({ ...query, atMs: earliestMs });
+  if (result.problem !== earliestResult.problem || result.problem === 'revocation-unknown')
     throw clockUncertainError("the validity of the signer's certificate");
   return result;
 }
@@ -247,15 +249,17 @@ async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<
   for (;;) {
     const { revision } = models;
     const { listener = '', cloud } = request;
-    const boundTo = cloud ? findCloudOrganisation(models, cloud) : ports.organisationOfListener(listener);
-    const scope = resolvePolicyScope(models, request, boundTo);
+    const listenerOrganisation = cloud
+      ? findCloudOrganisation(models, cloud)
+      : ports.findListenerOrganisation(listener);
+    const scope = resolvePolicyScope(models, request, listenerOrganisation);
     const facts = gatherPolicyFacts(models, request, scope, ports.nowMs());
     const sender = facts.author.address ?? request.sender;
     const getKeys = (address: string): Promise<RecipientKeys> =>
       gatherRecipientKeys(ports, { ...request, sender }, scope, address);
     const visibleSenderFacts = ({ organisation }: RuleSetRef): UserFacts =>
       mergeSenderFacts(
-        (address) => visibleUserFacts(ports, request, organisation, address),
+        (address) => getVisibleUserFacts(ports, request, organisation, address),
         request,
         facts.author,
         facts.sender?.isInternal === true,
@@ -263,23 +267,23 @@ async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<
     const recipients = await Promise.all(
       request.recipients.map(async (address) => ({
         ...(await getKeys(address)),
-        ...(scope.forRecipient(address).organisation !== scope.ruleBook.organisation && {
-          senderPerson: visibleSenderFacts(scope.forRecipient(address)),
+        ...(scope.getRecipientRuleSet(address).organisation !== scope.ruleSetRef.organisation && {
+          senderUser: visibleSenderFacts(scope.getRecipientRuleSet(address)),
         }),
         absent: await findAbsence(models, address, request, scope, getKeys),
       })),
     );
     if (models.revision !== revision) continue;
     const signers = findPublicSigners(ports, facts.author, request);
-    const clockDoubt = ports.clock?.uncertainty();
+    const clockUncertainty = ports.clock?.uncertainty();
     const clockSlackMs = ports.clock?.slackMs(request.receivedAtMs) ?? 0;
     return {
       ...facts,
-      senderPerson: visibleSenderFacts(scope.ruleBook),
+      senderUser: visibleSenderFacts(scope.ruleSetRef),
       validationRevision: `${revision} ${ports.validator.revision}`,
       recipients,
       ...(signers.length > 0 && { publicSigners: signers }),
-      ...(clockDoubt && { clockDoubt }),
+      ...(clockUncertainty && { clockUncertainty }),
       ...(clockSlackMs > 0 && { clockSlackMs }),
     };
   }
@@ -310,32 +314,32 @@ function gatherPolicyFacts(
   request: FactsRequest,
   scope: PolicyScope,
   nowMs: number,
-): Omit<FactsResponse, 'recipients' | 'validationRevision' | 'senderPerson'> {
+): Omit<FactsResponse, 'recipients' | 'validationRevision' | 'senderUser'> {
   const { sender, claim, zone } = request;
   const isTenantUser = createTenantUserFilter(models, request.cloud);
   const localUsers: LocalUsers = {
-    isOurs: (address) => scope.isInternal(address) && isTenantUser(address),
+    isInternal: (address) => scope.isInternal(address) && isTenantUser(address),
     isUser: (address) => models.users.findEnrolled(address) !== null,
   };
   const author = zone === 'inside' ? resolveAuthor(claim, sender, localUsers) : NOT_FROM_INSIDE;
   const senderAddress = author.address ?? sender;
-  const isLocal = senderAddress !== null && localUsers.isOurs(senderAddress);
+  const isLocal = senderAddress !== null && localUsers.isInternal(senderAddress);
   const { provider, defaultCountry, countries } = models.sms.configuration.settings;
   const { uploadLinks, uploadCommand } = models.contact.settings;
   const senderFacts = (address: string) => {
-    const isInternal = localUsers.isOurs(address);
+    const isInternal = localUsers.isInternal(address);
     return { address, isInternal, enrolled: isInternal && localUsers.isUser(address) };
   };
   return {
     position: models.position.toString(),
-    ruleSetRef: scope.ruleBook,
-    newRuleSets: scope.newRuleBooks,
+    ruleSetRef: scope.ruleSetRef,
+    newRuleSets: scope.newRuleSets,
     ...scope.owners,
-    draftFields: [...models.policy.drafts()].flatMap(testedFields),
+    draftFields: [...models.policy.drafts()].flatMap(listTestedFields),
     ...([...models.policy.drafts()].some(hasContentConditions) && { hasContentDraft: true }),
     pdfPolicy: models.pdf.policy,
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
-    ...senderControlFacts(models, author.address),
+    ...gatherSenderControlFacts(models, author.address),
     ...(provider && { numberRules: { defaultCountry, countries } }),
     ...(uploadLinks &&
       models.webmail.hasServers() &&
@@ -363,7 +367,7 @@ async function listAvailableMethods(ports: HandlerPorts, address: string): Promi
 const fieldsCache = new WeakMap<RuleSet, readonly string[]>();
 
 /** The header fields that a rule set tests. Cached, because scanning a large set is slow. */
-function testedFields(ruleSet: RuleSet | undefined): readonly string[] {
+function listTestedFields(ruleSet: RuleSet | undefined): readonly string[] {
   if (!ruleSet) return [];
   const fields = fieldsCache.get(ruleSet) ?? [...referencedFields(ruleSet)];
   fieldsCache.set(ruleSet, fields);
@@ -372,7 +376,7 @@ function testedFields(ruleSet: RuleSet | undefined): readonly string[] {
 
 /**
  * Limits the alerts per recipient and rules within an hour, so that a flood of messages does not cause a flood of
- * alerts. The last alert before the pause says when it ends.
+ * alerts. The last alert before the pause says when alerts resume.
  *
  * The counters are in memory, so a restart resets them.
  */
@@ -387,13 +391,13 @@ function createAlertRateLimiter(nowMs: () => number): (to: string, rules: string
       counters.set(key, counter);
     }
     counter.count += 1;
-    if (counter.count < ALERTS_MAX) return { kind: 'tell' };
+    if (counter.count < ALERTS_MAX) return { kind: 'send' };
     if (counter.count > ALERTS_MAX) return { kind: 'silent' };
     return { kind: 'pause', count: ALERTS_MAX, untilMs: counter.sinceMs + HOUR_MS };
   };
 }
 
-function senderControlFacts(
+function gatherSenderControlFacts(
   models: ReadModels,
   author: string | null,
 ): Pick<FactsResponse, 'senderControlUrl'> {

@@ -1,8 +1,8 @@
 /** Recognises the usual confirmations of SMS providers, for a provider without `successText`. Pure. */
 
-import { bodyText, findErrorInBody, jsonFields, OUTCOME_FIELD } from '#node/platform/fetch/error-body.ts';
+import { bodyText, findErrorInBody, listJsonFields, OUTCOME_FIELD } from '#node/platform/fetch/error-body.ts';
 
-const DEPTH = 5; // Many providers report a status for each message in a list.
+const JSON_DEPTH_MAX = 5; // Many providers report a status for each message in a list.
 /** Created, Accepted and No Content. Unlike 200, a server does not send them by default. */
 const EXPLICIT_STATUSES = [201, 202, 204];
 const SUCCESS = /^(?:(?:ok|true|success|accepted|queued|sent)(?![\w=])|ID: ?\w)/i;
@@ -22,10 +22,10 @@ const isSuccess = (text: string): boolean =>
 
 /** Why a 2xx response does not confirm the SMS; null if it does. */
 export function findConfirmationProblem(status: number, bytes: Uint8Array): string | null {
-  const error = findErrorInBody(bytes, DEPTH);
+  const error = findErrorInBody(bytes, JSON_DEPTH_MAX);
   if (error !== null) return error;
   const text = bodyText(bytes);
-  const fields = jsonFields(text, DEPTH);
+  const fields = listJsonFields(text, JSON_DEPTH_MAX);
   // Infobip's `status` is an object, whose `groupName` holds the outcome.
   const outcomes = fields
     .filter(([name]) => OUTCOME_FIELD.test(name) || PROVIDER_FIELDS.includes(name))
@@ -42,12 +42,13 @@ export function findConfirmationProblem(status: number, bytes: Uint8Array): stri
   if (isExplicit && ACCEPTED_TEXT.test(text)) return null;
   const hasField = (fieldName: string): boolean => fields.some(([name]) => name === fieldName);
   // One provider's code for success may be a failure elsewhere.
-  const confirms = ({ name, value }: { name: string; value: string }): boolean => {
+  const isConfirmation = ({ name, value }: { name: string; value: string }): boolean => {
     if (hasField('message-count')) return value === '0'; // Vonage
     if (name === 'groupName') return value === 'PENDING' || value === 'DELIVERED'; // Infobip
-    if (name === 'success' && value === '100') return hasField('total_price'); // seven
+    if (name === 'success' && value === '100') return hasField('total_price'); // seven.io
     return isSuccess(value) || (isExplicit && IN_PROGRESS.test(value));
   };
-  const isConfirmed = ((isExplicit && /^[{[]/.test(text)) || outcomes.length > 0) && outcomes.every(confirms);
+  const isConfirmed =
+    ((isExplicit && /^[{[]/.test(text)) || outcomes.length > 0) && outcomes.every(isConfirmation);
   return isConfirmed ? null : 'the response is not recognised';
 }

@@ -3,8 +3,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import {
   findNumberSource,
+  findRecordFromOtherSenders,
   type NumberSource,
-  recordFromOtherSenders,
 } from '#domain/partners/sms/number-source.ts';
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
@@ -34,7 +34,7 @@ export async function gatherSmsFacts(
   const { settings } = models.sms.configuration;
   if (!settings.provider) return {};
   const source = resolveSource(models, address, user);
-  const secret = recordFromOtherSenders(source, sender)?.secret;
+  const secret = findRecordFromOtherSenders(source, sender)?.secret;
   // A number that cannot be decrypted matches none, and must not stop the recipient's mail.
   if (secret)
     return {

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
+import { findRecordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import {
@@ -35,7 +35,7 @@ export function createSmsSender(
   const { models, layout, log, nowMs } = ports;
   /** The times of the recent attempts for each number. */
   const attempts = boundedCache<number[]>(NUMBERS_MAX);
-  /** The last state that could not be saved. Otherwise the file counts, because `web` also sends (test messages). */
+  /** The last state that could not be saved. Otherwise the file is used, because `web` also sends (test messages). */
   let unsaved: SmsUsage | null = null;
   const currentUsage = (): SmsUsage => usageAt(unsaved ?? readSmsUsage(layout), nowMs());
 
@@ -62,7 +62,7 @@ export function createSmsSender(
       const { settings } = models.sms.configuration;
       if (!settings.provider) return null;
       const { source, number } = await lookUpNumber(ports, address);
-      if (recordFromOtherSenders(source, sender)) return null;
+      if (findRecordFromOtherSenders(source, sender)) return null;
       return 'country' in source && allowsCountry(settings, source.country) ? number : null;
     },
 

@@ -1,6 +1,6 @@
 /** Stores the number that a sender gave in a subject. It never replaces one from an operator, a directory or another message. */
 
-import { recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
+import { findRecordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
 import { countryCodeOf, maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import {
   type PhoneRecord,
@@ -24,7 +24,7 @@ interface Ports extends Omit<NumberPorts, 'keys'>, Pick<ProtectContext, 'feed' |
 export async function storeNumber(ports: Ports, request: PhoneNumberRequest): Promise<NumberOutcome | null> {
   const { spoolId, sender, recipient, number } = request;
   let stored = await lookUpNumber(ports, recipient);
-  const matchingRecord = stored.number === number ? recordFromOtherSenders(stored.source, sender) : null;
+  const matchingRecord = stored.number === number ? findRecordFromOtherSenders(stored.source, sender) : null;
   if (stored.source.kind === 'no-number' || matchingRecord) {
     try {
       await recordNumber(ports, request, matchingRecord?.secret);
@@ -36,7 +36,7 @@ export async function storeNumber(ports: Ports, request: PhoneNumberRequest): Pr
   }
   if (stored.number === null) return { kind: 'unavailable' };
   if (stored.number !== number) return { kind: 'kept', recipient, number: maskPhoneNumber(stored.number) };
-  if (recordFromOtherSenders(stored.source, sender)) return { kind: 'unavailable' };
+  if (findRecordFromOtherSenders(stored.source, sender)) return { kind: 'unavailable' };
   const isNew = stored.source.kind === 'record' && stored.source.record.givenBy?.spoolId === spoolId;
   return isNew ? { kind: 'stored', recipient, number } : null;
 }

@@ -92,7 +92,7 @@ export function createDispatcher<R>(
       hasCounterFile ||= !usesSharedWorker;
       const attemptJob = isRetry ? { ...job, isRetry } : job;
       const result = await (usesSharedWorker
-        ? ports.pool.run(attemptJob, 'together')
+        ? ports.pool.run(attemptJob, 'shared')
         : runIsolated(attemptJob, crashes + 1));
       isRetry = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
@@ -101,7 +101,7 @@ export function createDispatcher<R>(
         if (hasCounterFile) rmSync(counterPath(job), { force: true });
         return;
       }
-      if (result.kind === 'later') uncountAttempt(job, crashes);
+      if (result.kind === 'later') restoreAttemptCount(job, crashes);
       if (stopped) return;
       if (result.kind === 'later' && !ports.isInLocalSpool(job)) {
         ports.log.info({ spoolId }, 'message is no longer in the spool');
@@ -114,7 +114,10 @@ export function createDispatcher<R>(
         reason = result.reason;
         break;
       }
-      if (result.kind === 'later' && !(result.isUncertain && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
+      const isUncertain = result.kind === 'later' && result.isUncertain;
+      if (isUncertain) uncertainRetries += 1;
+      const isOutOfRetries = isUncertain && uncertainRetries >= UNCERTAIN_RETRIES_MAX;
+      if (result.kind === 'later' && !isOutOfRetries) {
         ports.log.warn({ spoolId, reason: result.reason, againInMs: waitMs }, 'message deferred');
         ports.onWait(spoolId, result.reason);
         await wait(spoolId, waitMs);
@@ -130,7 +133,7 @@ export function createDispatcher<R>(
   }
 
   /** Restores the counter, because this attempt does not count. */
-  function uncountAttempt(job: SpooledJob, crashes: number): void {
+  function restoreAttemptCount(job: SpooledJob, crashes: number): void {
     if (crashes === 0) rmSync(counterPath(job), { force: true });
     else writeFileSync(counterPath(job), String(crashes));
   }
@@ -140,7 +143,7 @@ export function createDispatcher<R>(
     return isolatedRuns.run(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
       writeFileSync(counterPath(job), String(attempt));
-      return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'in-turn' : 'alone');
+      return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'exclusive' : 'dedicated');
     });
   }
 

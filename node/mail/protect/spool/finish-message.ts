@@ -39,10 +39,10 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
   const progress = createProgressClient(layout, isReplicated);
 
   async function retainOriginal({ spoolId, path }: SpooledJob): Promise<void> {
-    const retainedPath = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
+    const retainedPath = join(layout.spoolRetained, `${spoolId}${SPOOL_FILE_SUFFIX}`);
     // It exists if a quarantined part was released. That file has all recipients, whereas this one has only some.
     if (existsSync(retainedPath)) return recycler.recycle(path);
-    mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
+    mkdirSync(layout.spoolRetained, { recursive: true, mode: FOLDER_MODE });
     await rename(path, retainedPath).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
@@ -56,21 +56,21 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
       // An adopted message that is quarantined without a run continues from its outcomes when it is released.
       if (markers !== undefined || recipients.length === 0) removePriorProgress(layout, job.spoolId);
       if (!keepsOriginal) return;
-      const decided = recipients.map(({ recipient, end, copies }) => ({
+      const decidedRecipients = recipients.map(({ recipient, end, copies }) => ({
         recipient,
         copies: copies.flatMap(({ queueId, replicaIds = [], deliverTo }) =>
           [queueId, ...replicaIds].map((id) => ({ queueId: id, deliverTo })),
         ),
         // A bounced recipient stays open until the report, a separate queued copy, is sent.
-        open: end === 'hold' || end === 'back-to-sender',
+        isIncomplete: end === 'hold' || end === 'back-to-sender',
       }));
-      const queueIds = decided.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
+      const queueIds = decidedRecipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
       progress.notify({
         type: 'decided',
         spoolId: job.spoolId,
-        recipients: decided,
+        recipients: decidedRecipients,
         queued: [...new Set([...queueIds, ...(reports ?? [])])],
-        held: recipients.some(({ end }) => end === 'hold'),
+        hasQuarantinedPart: recipients.some(({ end }) => end === 'hold'),
         markers: markers ?? [],
       });
     },

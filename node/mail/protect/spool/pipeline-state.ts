@@ -16,11 +16,13 @@ const stateSchema = z.object({
   v: z.literal(1),
   /** The number of facts in the outbox. */
   facts: z.number().int().nonnegative(),
+  /** The number of deferred messages (`mails`) for each reason. */
   waits: z.array(z.object({ reason: z.string(), mails: z.number().int().positive() })),
 });
 export type PipelineState = Omit<z.infer<typeof stateSchema>, 'v'>;
 
 export interface PipelineStateWriter {
+  /** Sets the number of facts in the outbox. */
   facts(count: number): void;
   /** Sets why a message is deferred; null if it no longer is. */
   setWaitReason(spoolId: string, reason: string | null): void;
@@ -37,13 +39,13 @@ export function createPipelineStateWriter({
   let written = '';
 
   function adjustCount(reason: string, delta: 1 | -1): void {
-    const mails = (counts.get(reason) ?? 0) + delta;
-    if (mails > 0) counts.set(reason, mails);
+    const count = (counts.get(reason) ?? 0) + delta;
+    if (count > 0) counts.set(reason, count);
     else counts.delete(reason);
   }
 
   function write(): void {
-    const waits = [...counts].map(([reason, mails]) => ({ reason, mails }));
+    const waits = [...counts].map(([reason, count]) => ({ reason, mails: count }));
     const text = JSON.stringify({ v: 1, facts, waits });
     if (text === written) return;
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });

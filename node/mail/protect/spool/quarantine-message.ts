@@ -10,11 +10,15 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
-import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import { damagedHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/quarantine-folder.ts';
+import {
+  allocateDamagedHoldId,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/quarantine-folder.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
@@ -38,7 +42,7 @@ export async function quarantineMessage(
   try {
     file = await openSpoolFile(job.path, (box) => keys.openSealedKey({ box }));
     // If even the bounce failed, a later release processes the message normally.
-    const { sendBack: _, ...header } = pendingHeader(layout, file.header);
+    const { sendBack: _, ...header } = withPendingRecipients(layout, file.header);
     await writeToQuarantine(
       layout,
       { ...header, isInterrupted: true },
@@ -59,11 +63,11 @@ export async function quarantineMessage(
 }
 
 /** Leaves out the recipients that the previous owner of an adopted message has served. */
-export function pendingHeader(layout: Layout, header: SpoolHeader): SpoolHeader {
+export function withPendingRecipients(layout: Layout, header: SpoolHeader): SpoolHeader {
   const progress = readPriorProgress(layout, header.spoolId);
   if (progress === null) return header;
-  const { open, bounced } = remainingRecipients(header, progress);
-  const recipients = [...open.envelope.recipients, ...bounced.envelope.recipients];
+  const { remaining, bounced } = splitRemainingRecipients(header, progress);
+  const recipients = [...remaining.envelope.recipients, ...bounced.envelope.recipients];
   return recipients.length === 0 ? header : { ...header, envelope: { ...header.envelope, recipients } };
 }
 
@@ -80,7 +84,7 @@ function quarantineDamaged(
 ): void {
   const { layout, nowMs } = ports;
   const reason = `the file is damaged: ${detail}`;
-  const holdId = damagedHoldId(layout, job.spoolId);
+  const holdId = allocateDamagedHoldId(layout, job.spoolId);
   const path = quarantineFilePath(layout, holdId);
   const { size } = statSync(job.path);
   writeSidecar(layout, {

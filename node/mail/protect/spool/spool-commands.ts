@@ -7,7 +7,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractNotices } from '#node/cluster/shadow/protocol/progress.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
-import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import {
@@ -21,7 +21,7 @@ import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { MessageFinisher } from './finish-message.ts';
-import { pendingHeader } from './quarantine-message.ts';
+import { withPendingRecipients } from './quarantine-message.ts';
 
 export interface SpooledEnvelope {
   readonly sender: string | null;
@@ -47,23 +47,23 @@ export interface SpoolCalls {
 
 interface SpoolCommandPorts extends SystemQueuePorts {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
-  readonly dispatch: Pick<Dispatcher, 'retry' | 'withdraw'>;
+  readonly dispatcher: Pick<Dispatcher, 'retry' | 'withdraw'>;
   readonly finisher: Pick<MessageFinisher, 'finish'>;
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;
-  readonly hold: (job: SpooledJob, reason: string) => Promise<void>;
+  readonly quarantine: (job: SpooledJob, reason: string) => Promise<void>;
   readonly isPaused: () => boolean;
 }
 
 export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
-  const { layout, keys, dispatch, isPaused } = ports;
+  const { layout, keys, dispatcher, isPaused } = ports;
 
   const readHeader = async (spoolId: string): Promise<SpoolHeader> =>
     withSealedFile(spoolFilePath(layout, spoolId), keys, ({ header }: OpenedFile<SpoolHeader>) => header);
 
   async function readEnvelope(spoolId: string): Promise<SpooledEnvelope | null> {
     if (!isSpoolId(spoolId)) return null;
-    const { sender, recipients } = pendingHeader(layout, await readHeader(spoolId)).envelope;
+    const { sender, recipients } = withPendingRecipients(layout, await readHeader(spoolId)).envelope;
     const mayBounce = sender !== null && !recipients.some(({ notify }) => notify?.includes('NEVER'));
     return { sender, recipients: recipients.map(({ address }) => address), mayBounce };
   }
@@ -73,9 +73,9 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
     if (header.sendBack) return false;
     const progress = readPriorProgress(layout, header.spoolId);
     if (progress === null) return true;
-    if (extractNotices(progress.left).length > 0) return false;
-    const { open, bounced } = remainingRecipients(header, progress);
-    return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
+    if (extractNotices(progress.sentIds).length > 0) return false;
+    const { remaining, bounced } = splitRemainingRecipients(header, progress);
+    return remaining.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
   }
 
   return {
@@ -90,7 +90,7 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
     envelopes: ({ spoolIds }) => Promise.all(spoolIds.map((id) => readEnvelope(id).catch(() => null))),
     async retry({ spoolId }) {
       if (isPaused()) return false;
-      dispatch.retry(spoolId);
+      dispatcher.retry(spoolId);
       return true;
     },
     async withdraw({ spoolId, act, untilMs }) {
@@ -98,10 +98,12 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       const isInSpool = (): boolean => isSpoolId(spoolId) && existsSync(job.path);
       if (act === 'hold' && isInSpool() && !canQuarantine(await readHeader(spoolId))) return false;
       if (!isInSpool() || untilMs <= Date.now()) return false;
-      return dispatch.withdraw(job, untilMs - Date.now(), async () => {
+      return dispatcher.withdraw(job, untilMs - Date.now(), async () => {
         const recipients = (await readHeader(spoolId)).envelope.recipients.map(({ address }) => address);
         removeStaleQuarantineEntries(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
-        await (act === 'hold' ? ports.hold(job, STOPPED) : ports.finisher.finish(job, { recipients: [] }));
+        await (act === 'hold'
+          ? ports.quarantine(job, STOPPED)
+          : ports.finisher.finish(job, { recipients: [] }));
         syncFolder(layout.spoolReady);
       });
     },

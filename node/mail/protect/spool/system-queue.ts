@@ -30,11 +30,11 @@ export async function openSystemQueue(
   otherGateways: () => readonly Pick<ClusterMember, 'reads'>[],
 ): Promise<QueueWriter> {
   const { layout, settings, log } = context;
-  const copies = createSecondCopy(layout, settings.node, log);
+  const secondCopy = createSecondCopy(layout, settings.node, log);
   const progress = createProgressClient(layout, () => true);
   const spool = await openPartnerSpool(context, {
     incoming: layout.systemMailIncoming,
-    ready: layout.spoolKept,
+    ready: layout.spoolRetained,
     contentLabel: 'copies of notifications',
   });
   let queue: QueueWriter | null = null;
@@ -45,9 +45,9 @@ export async function openSystemQueue(
   }
 
   async function write(originalEntries: readonly QueueCopy[]): Promise<void> {
-    const spoolId = partnerSpoolId(copies, systemMailId(originalEntries));
-    const copyToHolder = copies.spoolingHook(spoolId);
-    if (copyToHolder === null) return enqueue(originalEntries);
+    const spoolId = partnerSpoolId(secondCopy, systemMailId(originalEntries));
+    const replicate = secondCopy.spoolingHook(spoolId);
+    if (replicate === null) return enqueue(originalEntries);
     const gateways = otherGateways();
     if (gateways.length === 0 || gateways.some(({ reads }) => reads < LOG_FORMAT_MIN)) {
       // The handover of a message deletes all entries that are named after it.
@@ -62,8 +62,8 @@ export async function openSystemQueue(
     let queueing: Promise<void> | undefined;
     // The entries are queued while the file is still arriving. A kept original without them would count as finished.
     const copyAndEnqueue = async (sizeBytes: number, bytes: Uint8Array | null): Promise<void> => {
-      // Without a holder now, `peer` copies the kept original later.
-      const copying = copyToHolder(sizeBytes, bytes).catch(() => {});
+      // If no gateway can store the replica now, `peer` replicates the retained original later.
+      const copying = replicate(sizeBytes, bytes).catch(() => {});
       await withTimeout(copying, COPY_WAIT_MS);
       queueing = enqueue(entries);
       await queueing;
@@ -72,14 +72,21 @@ export async function openSystemQueue(
     await (queueing ?? enqueue(entries));
     if (failure) log.warn({ spoolId, error: failure.message }, 'cannot keep a notification for a takeover');
     const queued = entries.map((entry) => entry.header.queueId);
-    progress.notify({ type: 'decided', spoolId, recipients: [], queued, held: false, markers: [] });
+    progress.notify({
+      type: 'decided',
+      spoolId,
+      recipients: [],
+      queued,
+      hasQuarantinedPart: false,
+      markers: [],
+    });
   }
 
   return {
     write,
     async close() {
       await Promise.all([progress.close(), spool.close(), queue?.close()]);
-      copies.close();
+      secondCopy.close();
     },
   };
 }

@@ -27,7 +27,7 @@ import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 import { isCorruptionError } from './quarantine-message.ts';
 
 const POLL_MS = 1000;
-const CLEAN_POLLS = 10; // Cleaning lists the whole queue.
+const POLLS_PER_CLEANUP = 10; // Cleaning lists the whole queue.
 
 interface Ports extends Pick<ProtectContext, 'layout' | 'log'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
@@ -37,7 +37,7 @@ export function tlsFallbackJob(ports: Ports): Job {
   const { layout, log } = ports;
   /** A request that fails stays, so that its message counts as unfinished. It is logged once. */
   const reported = new Set<string>();
-  let polls = 0;
+  let pollCount = 0;
 
   async function run(): Promise<void> {
     for (const path of listFallbackRequestFiles(layout)) {
@@ -51,7 +51,7 @@ export function tlsFallbackJob(ports: Ports): Job {
         reported.add(path);
       }
     }
-    if (polls++ % CLEAN_POLLS === 0) removeUnneeded(layout);
+    if (pollCount++ % POLLS_PER_CLEANUP === 0) removeUnneededOriginals(layout);
   }
 
   return { name: 'return messages after failed TLS', intervalMs: POLL_MS, run };
@@ -87,7 +87,7 @@ async function returnToSpool({ layout, keys }: Ports, requestFile: string): Prom
 }
 
 /** The folders are read in the order in which a message moves, so that it is seen in at least one. */
-function removeUnneeded(layout: Layout): void {
+function removeUnneededOriginals(layout: Layout): void {
   const isInSpool = (name: string): boolean => existsSync(spoolFilePath(layout, extractSpoolId(name) ?? ''));
   const isQueued = (name: string): boolean => existsSync(join(layout.queueReady, name));
   const candidates = listFileNames(layout.spoolTls).filter((name) => !isInSpool(name) && !isQueued(name));

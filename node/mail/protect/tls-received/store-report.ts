@@ -20,13 +20,13 @@ const REPORT_BYTES_MAX = 10 * 1024 * 1024; // The common limit according to §5.
 const POLICIES_MAX = 100;
 const FAULTS_MAX = 100;
 
-const PART = /^application\/tlsrpt\+(?:gzip|json)$/;
+const REPORT_CONTENT_TYPE = /^application\/tlsrpt\+(?:gzip|json)$/;
 const PART_BYTES_MAX = 10 * 1024 * 1024;
 const REPORTS_MAX = 2_000; // A year of reports from the most frequent senders.
 
 export interface StoredReport extends TlsReport {
   readonly receivedAtMs: number;
-  /** It has a valid DKIM signature. */
+  /** Whether the report has a valid DKIM signature. */
   readonly isProven: boolean;
 }
 
@@ -48,7 +48,9 @@ export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: numb
 }
 
 function extractReport({ entity, octets, checked }: ClassifiedMail): TlsReport | null {
-  const part = [...walkEntities(entity)].find(({ contentType }) => PART.test(contentType.value));
+  const part = [...walkEntities(entity)].find(({ contentType }) =>
+    REPORT_CONTENT_TYPE.test(contentType.value),
+  );
   if (!part || part.end - part.bodyStart > PART_BYTES_MAX) return null;
   if (checked && checked.words.dkim !== 'pass') return null;
   return readTlsReport(concatChunks(decodedBody(octets, part)));

@@ -1,7 +1,7 @@
 /** Builds a TLS report and the message that carries it (RFC 8460 §4.4, §5.3). Pure. */
 
 import { addressField, formatHeaderDate, structuredField } from '#domain/formats/mime/header.ts';
-import { dayBounds, type PolicyResults, type TlsFaultRow } from '#node/storage/queue/tls-results.ts';
+import { dayBounds, type PolicyResults, type TlsFailureRow } from '#node/storage/queue/tls-results.ts';
 
 const LINE_CHARS = 76;
 
@@ -103,7 +103,7 @@ function toFailureDetail({
   address,
   code,
   sessions,
-}: TlsFaultRow): Record<string, unknown> {
+}: TlsFailureRow): Record<string, unknown> {
   return {
     'result-type': type,
     ...(from && { 'sending-mta-ip': from }),

@@ -27,7 +27,7 @@ const JITTER_MS = 4 * HOUR_MS; // §4.1: avoids a peak at midnight.
 const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
 const CONCURRENCY = 8;
-const TXT = 16;
+const DNS_TYPE_TXT = 16;
 const DNS_TIMEOUT_MS = 10_000;
 const POST_TIMEOUT_MS = 30_000;
 const RESPONSE_BYTES_MAX = 65_536;
@@ -37,13 +37,15 @@ const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 const reportedSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
 
 export interface TlsReportPorts extends Pick<ProtectContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
-  readonly fetch: Pick<FetchPort, 'askDns' | 'post'>;
+  readonly fetch: Pick<FetchPort, 'lookUpDns' | 'post'>;
   readonly write: WriteSystemMail;
 }
 
 export function tlsReportsJob(ports: TlsReportPorts): Job {
   // At the first start, `send` may not have created the queue key yet.
-  const run = (): unknown => existsSync(ports.layout.queuePublicKey) && sendTlsReports(ports);
+  const run = async (): Promise<void> => {
+    if (existsSync(ports.layout.queuePublicKey)) await sendTlsReports(ports);
+  };
   return { name: 'send TLS reports', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
@@ -93,7 +95,7 @@ function readReportedDomains(layout: Layout, day: string): Set<string> {
 /** Returns false if the report must be retried. */
 async function sendReport(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
   const name = `_smtp._tls.${facts.domain}`;
-  const result = await ports.fetch.askDns({ name, type: TXT, timeoutMs: DNS_TIMEOUT_MS });
+  const result = await ports.fetch.lookUpDns({ name, type: DNS_TYPE_TXT, timeoutMs: DNS_TIMEOUT_MS });
   if (result.kind !== 'ok') return false;
   const uris = parseReportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;

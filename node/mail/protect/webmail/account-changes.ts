@@ -5,7 +5,7 @@
  * One gateway runs this job, and so does every gateway that is offline.
  * A change is recorded as published after it is queued; a crash in between sends it again,
  * which is harmless.
- * In the stored account, `told` is the last published change, and `untold` the one that awaits publication (legacy name).
+ * An account's `publishedVersion` is its last published change; `unpublishedVersion` awaits publication.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -90,25 +90,33 @@ const worksOffline = ({ closed }: WebmailAccount, action: DueAction): boolean =>
   action === 'remind' || (action === 'publish' && closed?.by !== 'partner');
 
 async function handleDue(ports: ChangePorts, account: WebmailAccount, action: DueAction): Promise<void> {
-  const { untold: unpublished, reminders } = account;
+  const { unpublishedVersion: unpublished, reminders } = account;
   if (action === 'supersede')
-    await record(ports, account, { type: 'SupersedeWebmailAccount', at: ports.nowMs() });
+    await recordCommand(ports, account, { type: 'SupersedeWebmailAccount', at: ports.nowMs() });
   // A gateway that is cut off may have seen the invitation accepted. Expiry would destroy the messages that it delivered.
   if (action === 'expire' && !(await ports.gateways.mayHaveUnmergedChanges()))
-    await record(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
+    await recordCommand(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
   if (action === 'publish' && unpublished !== null) {
     await notify(ports, account, false);
-    await record(ports, account, { type: 'RecordWebmailChangeTold', change: unpublished, at: ports.nowMs() });
+    await recordCommand(ports, account, {
+      type: 'RecordWebmailChangeTold',
+      change: unpublished,
+      at: ports.nowMs(),
+    });
   }
   if (action === 'remind') {
     await notify(ports, account, true);
-    await record(ports, account, { type: 'RemindWebmailPartner', number: reminders + 1, at: ports.nowMs() });
+    await recordCommand(ports, account, {
+      type: 'RemindWebmailPartner',
+      number: reminders + 1,
+      at: ports.nowMs(),
+    });
   }
 }
 
 function findDueAction(ports: ChangePorts, account: WebmailAccount): DueAction | null {
   const { models } = ports;
-  const { invitedUntil, untold: unpublished, reminders, openedAt } = account;
+  const { invitedUntil, unpublishedVersion: unpublished, reminders, openedAt } = account;
   if (invitedUntil !== null && hasPassed(ports, invitedUntil)) return 'expire';
   if (unpublished !== null) return 'publish';
   const { remindAfterDays } = models.pdf.policy.registration;
@@ -123,7 +131,7 @@ const REASONS: Partial<Record<WebmailAccountCommand['type'], string>> = {
   SupersedeWebmailAccount: 'another account was opened for this address during a network partition',
 };
 
-async function record(
+async function recordCommand(
   { ledger, feed, node }: ChangePorts,
   account: WebmailAccount,
   command: WebmailAccountCommand,
@@ -147,7 +155,7 @@ async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: b
   const language = resolvePartnerLanguage(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
   const message = await buildFollowUpMessage(ports, account, isReminder);
-  const sendOptions = { servers, node, nowMs: ports.nowMs(), ...(message && { followedBy: message }) };
+  const sendOptions = { servers, node, nowMs: ports.nowMs(), ...(message && { followUp: message }) };
   // The envelope of the record ends up in the trace.
   const address = account.opened === 0 ? ERASED_ADDRESS : account.address;
   await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), sendOptions);
@@ -158,7 +166,15 @@ async function buildFollowUpMessage(
   account: WebmailAccount,
   isReminder: boolean,
 ): Promise<FollowUpMessage | null> {
-  const { address, status, invitedUntil, password, untold: unpublished, spoolId, reminders } = account;
+  const {
+    address,
+    status,
+    invitedUntil,
+    password,
+    unpublishedVersion: unpublished,
+    spoolId,
+    reminders,
+  } = account;
   if (status !== 'open') return null;
   // The first password replaces none, and the message that needs it has its own notification.
   if (unpublished === account.firstPassword) return null;
@@ -170,22 +186,23 @@ async function buildFollowUpMessage(
     openAccounts.find((other) => other.invitedUntil === null && !other.isSuperseded) ?? openAccounts[0];
   if (invitedUntil === null && reportingAccount?.suffix !== account.suffix) return null;
   const { users } = ports.models;
-  const isKnown = users.findDomain(account.sender) !== null;
-  const sender = isKnown ? account.sender : `MAILER-DAEMON@${ports.hostname}`;
+  const isLocalSender = users.findDomain(account.sender) !== null;
+  const sender = isLocalSender ? account.sender : `MAILER-DAEMON@${ports.hostname}`;
   const isInvitation = invitedUntil !== null;
+  const changeKind = password > account.publishedVersion ? 'newPassword' : 'twoFactorRemoved';
   const content = isInvitation
     ? await buildInvitation(ports, account, isReminder)
     : buildChangeNotice(ports, account, findSenderName(ports.models, sender, address));
   const message = buildNoticeMessage(ports, {
     id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}${account.suffix}`,
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
-    kind: isInvitation ? 'webmailInvitation' : password > account.told ? 'newPassword' : 'twoFactorRemoved', // legacy name
+    kind: isInvitation ? 'webmailInvitation' : changeKind,
     language: resolvePartnerLanguage(ports.models, account, account.sender),
     content,
     from: sender,
     to: address,
-    signLike: 'webmail',
-    bounces: isInvitation && isKnown, // To the sender of the waiting message.
+    signing: 'webmail',
+    bounces: isInvitation && isLocalSender, // To the sender of the waiting message.
   });
   const { header, pieces } = await buildSystemMailCopy(message, ports);
   return { header, mail: Buffer.concat([...pieces]).toString('base64') };
@@ -210,15 +227,15 @@ async function buildInvitation(
 }
 
 function buildChangeNotice({ models }: ChangePorts, account: WebmailAccount, sender: string): NoticeContent {
-  const { handedOver, password, told: published, secondRemoved } = account; // legacy name
+  const { handedOver, password, publishedVersion: published, twoFactorRemovedVersion } = account;
   const language = resolvePartnerLanguage(models, account, account.sender);
   const url = getWebmailUrl(models, account.sender) ?? '';
   if (password <= published) return twoFactorRemovedNotice(language, { sender, url });
-  const isSeparate = handedOver || models.pdf.policy.delivery === 'messenger';
+  const isSentSeparately = handedOver || models.pdf.policy.delivery === 'messenger';
   return newPasswordNotice(language, {
     sender,
     url,
-    isTwoFactorRemoved: secondRemoved > published,
-    password: isSeparate ? 'separately' : { sharedBy: sender },
+    isTwoFactorRemoved: twoFactorRemovedVersion > published,
+    password: isSentSeparately ? 'separately' : { sharedBy: sender },
   });
 }

@@ -1,6 +1,7 @@
 /**
  * Applies a notification from a webmail server: changes the account, or adds to the trace of the message concerned.
  * A notification is called a `Note` in the protocol. Its `series` is the password's version.
+ * The kinds `ending` and `ended` mean that an unread message is about to expire, or has expired.
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -12,13 +13,13 @@ import {
   webmailAccountDecider,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
+import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import { type MessageMetadata, openMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
-import { CODE_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
+import { EMAIL_CODE_VALID_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
 import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import { notifyRecipient } from './notify-recipient.ts';
@@ -33,7 +34,7 @@ import {
 } from './notify-sender.ts';
 
 /** `account` is null for the mailbox of a PDF, or one that this gateway does not know yet. */
-export type NoteHandler = (note: Note, account: WebmailAccount | null) => Promise<void>;
+export type NotificationHandler = (note: Note, account: WebmailAccount | null) => Promise<void>;
 
 interface Ports extends ReceiptPorts {
   readonly journal: Pick<Journal, 'write'>;
@@ -41,7 +42,7 @@ interface Ports extends ReceiptPorts {
 }
 
 /** Idempotent. Rejects with the event log's errors. */
-export function createNoteHandler(ports: Ports): NoteHandler {
+export function createNotificationHandler(ports: Ports): NotificationHandler {
   const { ledger, keys, models } = ports;
   return async (note, account) => {
     if (note.note === 'recalled' || note.note === 'access-changed') return applyResult(ports, note);
@@ -89,12 +90,12 @@ export function createNoteHandler(ports: Ports): NoteHandler {
 async function applyToPdfCopy(
   ports: Ports,
   note: Extract<Note, { readonly item: string }>,
-  about: MessageMetadata,
+  metadata: MessageMetadata,
   { recipient, item, holdsFiles }: NonNullable<MessageMetadata['pdf']>,
 ): Promise<void> {
-  const message = { ...note, item, about };
+  const message = { ...note, item, about: metadata };
   if (note.note === 'read' && holdsFiles) {
-    if (wantsReceipt(about, ports.models)) await notifySender(ports, message, recipient, 'read');
+    if (wantsReceipt(metadata, ports.models)) await notifySender(ports, message, recipient, 'read');
     // The other copy must not be reported as unread when it expires.
     else if (note.item !== item) await recordNotification(ports, message, 'read');
   }
@@ -107,8 +108,8 @@ async function applyToPdfCopy(
 
 /** One server's response is not traced, because another may contradict it. */
 async function applyResult(ports: Ports, note: ResultNote): Promise<void> {
-  const about = await openMetadata(note, (box) => ports.keys.openSealedKey({ box }));
-  const result = await recordResult(ports, { ...note, about }, note);
+  const metadata = await openMetadata(note, (box) => ports.keys.openSealedKey({ box }));
+  const result = await recordResult(ports, { ...note, about: metadata }, note);
   if (result === null) return;
   const { kind: act, ...facts } = result;
   trace(ports, note, { act, ...facts });
@@ -119,9 +120,12 @@ function trace(
   note: Pick<ResultNote, 'item' | 'atMs'>,
   event: { readonly act: string; readonly recipient: string; readonly untilMs?: number },
 ): void {
-  const spoolId = spoolIdOfItem(note.item);
+  const spoolId = parseItemSpoolId(note.item);
   if (spoolId === null) return;
-  const isErased = models.erasures.covers(event.recipient, spooledAtMs(spoolId) ?? note.atMs);
+  const isErased = models.erasures.containsErasedAddress(
+    event.recipient,
+    parseSpoolIdTime(spoolId) ?? note.atMs,
+  );
   journal.write({
     atMs: note.atMs,
     event: 'mailbox',
@@ -141,7 +145,7 @@ async function emailCode(
   { address: to, sender }: Pick<WebmailAccount, 'address' | 'sender'>,
 ): Promise<void> {
   const { models, node, nowMs } = ports;
-  const expiresAtMs = atMs + CODE_MINUTES * MINUTE_MS;
+  const expiresAtMs = atMs + EMAIL_CODE_VALID_MINUTES * MINUTE_MS;
   if (nowMs() >= expiresAtMs) return;
   const [domain = ''] = [...models.users.domains()].map((entry) => entry.domain).sort();
   // The sender is the only address here that the recipient knows. Every domain has a postmaster (RFC 5321 §4.5.1).
@@ -154,8 +158,8 @@ async function emailCode(
     from,
     to,
     expiresAtMs,
-    signLike: 'webmail',
+    signing: 'webmail',
     traced: { purpose: 'code' },
-    content: codeNotice(language, { site: 'webmail', code, minutes: CODE_MINUTES }),
+    content: codeNotice(language, { site: 'webmail', code, minutes: EMAIL_CODE_VALID_MINUTES }),
   });
 }

@@ -21,7 +21,7 @@ import {
   RESET_PATH,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
-import { currentPasswordForm } from '#node/partners/webmail-accounts/server-features.ts';
+import { currentPasswordFormat } from '#node/partners/webmail-accounts/server-features.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
@@ -99,12 +99,15 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
         return { kind: 'expired' } as const;
       if (models.approvals.protectsContent || !isAccountFor(models, account, token.sender))
         return { kind: 'expired' } as const;
-      const names = { address: account.address, sender: token.sender };
+      const addresses = { address: account.address, sender: token.sender };
       // If the new password could not be passed on, confirming again repeats that step.
       const isOwnReset = account.spoolId === resetId(token) && account.sender === token.sender;
       const isRetry = isConfirmed && isOwnReset && account.chosenAt === null;
-      if (account.password !== token.password && !isRetry) return { kind: 'replaced', ...names } as const;
-      return { kind: isConfirmed ? await issuePassword(ports, account, token) : 'open', ...names } as const;
+      if (account.password !== token.password && !isRetry) return { kind: 'replaced', ...addresses } as const;
+      return {
+        kind: isConfirmed ? await issuePassword(ports, account, token) : 'open',
+        ...addresses,
+      } as const;
     }),
   ];
 }
@@ -152,7 +155,7 @@ async function issuePassword(
     atMs: nowMs(),
   };
   const options = { by: 'sender', spoolId: resetId(token), sender, reopen: false } as const;
-  const result = await resetPassword(ports, address, currentPasswordForm(ports), options, meta);
+  const result = await resetPassword(ports, address, currentPasswordFormat(ports), options, meta);
   if (result.kind === 'refused') throw new Error('the account was closed');
   const { account } = result;
   await catchUp(ports);

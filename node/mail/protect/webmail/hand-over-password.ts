@@ -79,6 +79,6 @@ export async function sendMailboxPasswordBySms(
     language: resolvePartnerLanguage(ports.models, account, sender, language),
     isHandedOver: handedOver,
     password: () => ports.pdfKeys.webmailPassword({ stream, version: password }),
-    handOver: { of: 'webmail-account', address, suffix, command, meta },
+    handOverFact: { of: 'webmail-account', address, suffix, command, meta },
   });
 }

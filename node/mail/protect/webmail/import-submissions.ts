@@ -41,7 +41,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import type { NoteHandler } from './apply-notification.ts';
+import type { NotificationHandler } from './apply-notification.ts';
 import { importUploadedKey } from './import-uploaded-key.ts';
 import { resolvePdfMailboxOwner } from './pdf-mailboxes.ts';
 
@@ -52,6 +52,8 @@ const UNKNOWN_GRACE_MS = 7 * DAY_MS;
 const RETURN_INTERVAL_MS = 10_000;
 /** Errors of the `keys` process, the disk or replication. */
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
+/** The prefix of a reply's file name. */
+const REPLY_KIND = 'a';
 const NOTIFICATION_FILE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
 export interface SubmissionPorts
@@ -60,7 +62,7 @@ export interface SubmissionPorts
   readonly keys: Pick<KeysPort, 'openSealedKey' | 'sealToken' | 'openToken' | 'pdfMailboxName'>;
   readonly spool: SpoolWriter;
   readonly secondCopy: Pick<SecondCopy, 'spoolingHook' | 'idPrefix'>;
-  readonly handleNote: NoteHandler;
+  readonly handleNotification: NotificationHandler;
   readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
@@ -89,7 +91,7 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
       let suffix = 'taken';
       try {
         if (visitorId !== null) await importFromVisitor(ports, visitorId, path);
-        else if (submission?.kind === 'a') await importReply(ports, submission, path);
+        else if (submission?.kind === REPLY_KIND) await importReply(ports, submission, path);
         else if (!submission) await importNotification(ports, path);
         else await importUploadedKey(ports, requireAccount(ports, submission.mailbox), submission.id, path);
       } catch (error) {
@@ -133,8 +135,8 @@ function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAc
 async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = noteSchema.parse(file.header.told); // `told` holds the notification (legacy name).
-  await ports.handleNote(note, ports.models.webmail.findAccountByName(note.mailbox));
+  const note = noteSchema.parse(file.header.told); // The field `told` contains the notification (legacy name).
+  await ports.handleNotification(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 
 async function importReply(

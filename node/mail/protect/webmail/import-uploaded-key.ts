@@ -82,7 +82,7 @@ async function notifyOwner(
     from: contact,
     to: address,
     bounces: true,
-    signLike: 'webmail',
+    signing: 'webmail',
     content: ownKeyNotice(language, { address, contact }),
   });
 }
@@ -115,9 +115,10 @@ async function importCertificates(
       !hasOnlyAddress(certificateFacts.addresses, address)
     )
       continue;
-    const again = isForeignUpload(models, stream, models.users.findOrganisation(sender));
-    if (result.state.status !== 'known' || result.state.trust !== (again ? 'trusted' : 'by-path')) continue;
-    const trust = { type: 'TrustCertificate', again, at: meta.atMs } as const;
+    const isForeign = isForeignUpload(models, stream, models.users.findOrganisation(sender));
+    if (result.state.status !== 'known' || result.state.trust !== (isForeign ? 'trusted' : 'by-path'))
+      continue;
+    const trust = { type: 'TrustCertificate', again: isForeign, at: meta.atMs } as const;
     await execute(ledger, certificateDecider, stream, trust, createMeta(`${certificateFacts.sha256}|trust`));
   }
 }
@@ -148,10 +149,10 @@ async function importOpenPgpKeys(
       at: meta.atMs,
     };
     const result = await execute(ledger, partnerKeyDecider, stream, command, meta);
-    const again = isForeignUpload(models, stream, models.users.findOrganisation(sender));
-    if (result.kind === 'refused' || result.state.status !== (again ? 'trusted' : 'untrusted')) continue;
+    const isForeign = isForeignUpload(models, stream, models.users.findOrganisation(sender));
+    if (result.kind === 'refused' || result.state.status !== (isForeign ? 'trusted' : 'untrusted')) continue;
     if (key.status !== 'valid' || !hasOnlyAddress(key.addresses, address)) continue;
-    const trust = { type: 'TrustPartnerKey', again, at: meta.atMs } as const;
+    const trust = { type: 'TrustPartnerKey', again: isForeign, at: meta.atMs } as const;
     await execute(ledger, partnerKeyDecider, stream, trust, createMeta(`${fingerprint}|trust`));
   }
 }

@@ -18,7 +18,7 @@ import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { resolvePartnerLanguage, toMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import {
-  currentPasswordForm,
+  currentPasswordFormat,
   serversSupportSignInMethods,
 } from '#node/partners/webmail-accounts/server-features.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -50,19 +50,20 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
   return async (request) => {
     const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
     const senderLanguage = getAddressLanguage(models, sender);
-    const deferral = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
-      ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
+    const deferredResponse = (reason: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
+      ({ kind: 'deferred', reason, untilMs, senderLanguage }) as const;
     try {
       const account = request.isResumed
         ? getCurrentAccountForSender(models, request.recipient, sender)
         : await addressLock.run(addressKey(request.recipient), () => ensureAccount(ports, request));
-      if (request.isResumed && account.status !== 'open') return deferral('registration');
+      if (request.isResumed && account.status !== 'open') return deferredResponse('registration');
       const { chosenAt, invitedUntil, password, handedOver } = account;
-      if (invitedUntil !== null) return deferral('registration', invitedUntil);
+      if (invitedUntil !== null) return deferredResponse('registration', invitedUntil);
       const usesPassword = hasPassword(account) && signIn.includes('password');
       const isIssuedNow = reset || account.spoolId === spoolId;
       const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
-      if (deliversPassword && !(await handOverPassword(ports, account, sender))) return deferral('messenger');
+      if (deliversPassword && !(await handOverPassword(ports, account, sender)))
+        return deferredResponse('messenger');
       const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
       const { webmail, pdf } = models;
       const partnerLanguage = resolvePartnerLanguage(models, account, sender, request.language);
@@ -96,7 +97,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
       };
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
-      return deferral('quorum');
+      return deferredResponse('quorum');
     }
   };
 }
@@ -149,18 +150,24 @@ async function ensureAccount(
       ...(!needsPassword && { isCodeOnly: true as const }),
     };
     // An invitation's password is in a link. One that nobody gets must not lock a key.
-    const form =
+    const passwordForm =
       invitedUntil === null
-        ? { ...currentPasswordForm(ports), ...(!needsPassword && { isShort: true }) }
+        ? { ...currentPasswordFormat(ports), ...(!needsPassword && { isShort: true }) }
         : policy;
     const openWith = (suffix: string) =>
-      openAccount(ports, { address: recipient, suffix }, form, firstMessage, createMeta('first mail'));
+      openAccount(
+        ports,
+        { address: recipient, suffix },
+        passwordForm,
+        firstMessage,
+        createMeta('first mail'),
+      );
     const suffix = await chooseAccountSuffix(ports, recipient, sender);
     const account = await openWith(suffix).catch(async (error: unknown) => {
-      const next = await chooseAccountSuffix(ports, recipient, sender);
-      const wentOffline = isLogUnavailable(error) && !isOfflineSuffix(suffix) && isOfflineSuffix(next);
+      const nextSuffix = await chooseAccountSuffix(ports, recipient, sender);
+      const wentOffline = isLogUnavailable(error) && !isOfflineSuffix(suffix) && isOfflineSuffix(nextSuffix);
       if (!wentOffline) throw error;
-      return openWith(next);
+      return openWith(nextSuffix);
     });
     await catchUp(ports);
     // Another organisation's message may have opened this account first, on another gateway.
@@ -183,7 +190,7 @@ async function ensureAccount(
   const result = await resetPassword(
     ports,
     recipient,
-    currentPasswordForm(ports),
+    currentPasswordFormat(ports),
     request,
     createMeta(reason),
   );

@@ -13,7 +13,7 @@ import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
-import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
+import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import { shortLink } from '#node/partners/webmail/protocol/message-link.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
@@ -42,19 +42,26 @@ export async function postponeNotification(
   { address, suffix }: WebmailAccount,
   spoolId: string,
 ): Promise<PostponedNotification | null> {
-  const everyMs = models.webmail.policy.announceEveryMinutes * MINUTE_MS;
-  if (everyMs === 0) return null;
+  const minIntervalMs = models.webmail.policy.announceEveryMinutes * MINUTE_MS;
+  if (minIntervalMs === 0) return null;
   const at = nowMs();
   const meta = nodeMeta(node, `webmail announced|${spoolId}|${address}`, 'a new webmail message', at);
   const stream = mailboxNotificationsStream(address, suffix);
-  const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
+  const command = {
+    type: 'NotifyRecipient',
+    what: 'letters',
+    item: spoolId,
+    node,
+    minIntervalMs,
+    at,
+  } as const;
   try {
     const result = await execute(ledger, mailboxNotificationsDecider, stream, command, meta);
     const last = result.kind === 'done' ? result.state.letters : undefined;
     if (!last || last.item === spoolId) return null;
     return {
-      untilMs: last.at + everyMs,
-      previousSpoolId: isSpoolId(last.item) ? last.item : (spoolIdOfItem(last.item) ?? ''),
+      untilMs: last.at + minIntervalMs,
+      previousSpoolId: isSpoolId(last.item) ? last.item : (parseItemSpoolId(last.item) ?? ''),
     };
   } catch (error) {
     if (!isLogReadOnly(error)) throw error;
@@ -93,10 +100,10 @@ export async function notifyRecipient(
     fromName: senderName,
     to: address,
     content: mailboxReminder(language, { ...facts, sender: senderName ?? findSenderName(models, sender) }),
-    traced: { purpose: 'notification', message: spoolIdOfItem(note.item) ?? undefined },
+    traced: { purpose: 'notification', message: parseItemSpoolId(note.item) ?? undefined },
     inReplyTo: metadata.messageId,
     bounces: true,
-    signLike: sign,
+    signing: sign,
   });
 }
 
@@ -110,16 +117,28 @@ async function claimNotification(
   const at = nowMs();
   const isExpiryWarning = note.note === 'ending';
   // The stored kind of notification: `ending` is an expiry warning, `letters` announces new messages.
-  const what = isExpiryWarning ? 'ending' : 'letters';
-  const everyMs = isExpiryWarning
+  const notificationKind = isExpiryWarning ? 'ending' : 'letters';
+  const minIntervalMs = isExpiryWarning
     ? EXPIRY_NOTICE_INTERVAL_MS
     : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
-  const meta = nodeMeta(node, `webmail ${what}|${note.item}|${node}|${at}`, 'new webmail messages', at);
+  const meta = nodeMeta(
+    node,
+    `webmail ${notificationKind}|${note.item}|${node}|${at}`,
+    'new webmail messages',
+    at,
+  );
   const stream = mailboxNotificationsStream(address, suffix);
-  const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;
+  const command = {
+    type: 'NotifyRecipient',
+    what: notificationKind,
+    item: note.item,
+    node,
+    minIntervalMs,
+    at,
+  } as const;
   try {
     const result = await execute(ledger, mailboxNotificationsDecider, stream, command, meta);
-    const last = result.kind === 'done' ? result.state[what] : undefined;
+    const last = result.kind === 'done' ? result.state[notificationKind] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
     // The recipient was notified after the message arrived.
     if (isExpiryWarning || last.at >= note.cameAtMs) return false;

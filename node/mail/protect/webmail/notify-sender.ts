@@ -14,11 +14,11 @@ import {
   messageStatusStream,
   type SenderNotification,
 } from '#domain/partners/webmail/message-status.ts';
-import { leavesAccess, type Receipt, receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
+import { isStillAccessible, type Receipt, receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
-import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
+import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
@@ -27,7 +27,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ProtectContext } from '../context/context.ts';
 import { buildNoticeMessage, type NoticePorts } from '../notices/send-notice.ts';
@@ -44,7 +44,7 @@ export interface ReceiptPorts extends SenderPorts {
   readonly keys: Pick<KeysPort, 'mac' | 'sealToken'>;
 }
 
-/** `about` is null if the servers have no metadata for the message. */
+/** `metadata` is null if the servers have no metadata for the message. */
 interface WebmailMessage extends ListedCopy {
   readonly atMs: number;
   readonly about: MessageMetadata | null;
@@ -96,7 +96,7 @@ export async function recordResult(
     note.note === 'recalled' ? (['recall', 0] as const) : [note.action, note.requestedAtMs];
   const status =
     action === 'recall'
-      ? await updateStatus(ports, message, { type: 'AnswerForLetter', ...response }, server)
+      ? await updateStatus(ports, message, { type: 'RecordRecallResponse', ...response }, server)
       : await updateStatus(
           ports,
           message,
@@ -133,7 +133,7 @@ async function updateStatus(
 ): Promise<MessageStatus> {
   const meta = nodeMeta(node, `webmail letter|${item}|${step}|${node}`, 'in webmail', command.at);
   const result = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
-  return result.kind === 'done' ? result.state : messageStatusDecider.zero;
+  return result.kind === 'done' ? result.state : messageStatusDecider.initialState;
 }
 
 /** Notifies `requesters`, the author and whoever sent the message on the author's behalf. */
@@ -144,7 +144,7 @@ async function notifyAll(
   id: string,
   result: Pick<Receipt, 'kind' | 'recipient' | 'part' | 'untilMs'>,
 ): Promise<void> {
-  const spoolId = spoolIdOfItem(item) ?? `${ports.node}.0.webmail-letter`;
+  const spoolId = parseItemSpoolId(item) ?? `${ports.node}.0.webmail-letter`;
   const addresses = [...requesters, about?.sender, about?.sentBy].filter((address) => address !== undefined);
   for (const to of new Map(addresses.map((address) => [addressKey(address), address])).values())
     await sendReceipt(ports, {
@@ -156,7 +156,7 @@ async function notifyAll(
       copy: { item, mailbox },
       subject: about?.subject ?? '',
       inReplyTo: about?.messageId,
-      writtenAtMs: about?.atMs ?? spooledAtMs(spoolId) ?? atMs,
+      writtenAtMs: about?.atMs ?? parseSpoolIdTime(spoolId) ?? atMs,
     });
 }
 
@@ -175,11 +175,11 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
   const { id, spoolId, to, kind, subject, inReplyTo, copy } = receipt;
   const domain = models.users.findDomain(to);
   if (domain === null) return; // Only local users are notified.
-  if (isPseudonym(to) || models.erasures.covers(to, receipt.writtenAtMs)) return;
+  if (isPseudonym(to) || models.erasures.containsErasedAddress(to, receipt.writtenAtMs)) return;
   const { language } = domain.settings;
   const gateway = `MAILER-DAEMON@${reportDomain(to, hostname, models.users.findOrganisation(to))}`;
   const offer =
-    copy && leavesAccess(kind) && models.webmail.policy.senderControl
+    copy && isStillAccessible(kind) && models.webmail.policy.senderControl
       ? await createRecallOffer(keys, {
           spoolId,
           copies: receipt.part === 'pdf' ? null : [copy], // Only the trace knows both copies.

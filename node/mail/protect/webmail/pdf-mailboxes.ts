@@ -27,7 +27,7 @@ export function pdfMailboxHandlers(ports: Ports & ForgottenPasswordPorts): Reque
     defineHandler(MAY_REPLY_TO_PDF, async ({ proof }) => {
       const link = await openProofLink(ports, proof);
       if (!link || !repliesInWebmail(pdf.policy)) return false;
-      const pair = pairVisibleTo(pdf.pair(link.sender, link.recipient), link.password);
+      const pair = pairVisibleTo(pdf.getPair(link.sender, link.recipient), link.password);
       return replyPasswords(pair, link.sentAtMs).some(({ version }) => version === link.details?.password);
     }),
   ];
@@ -42,7 +42,7 @@ export async function resolvePdfMailboxOwner(ports: Ports, mailbox: string, proo
   if (!link?.details) throw new Error('invalid proof of a PDF mailbox');
   const { sender, recipient } = link;
   const version = link.details.password;
-  if (!ports.models.pdf.pair(sender, recipient).passwords.some((password) => password.version === version))
+  if (!ports.models.pdf.getPair(sender, recipient).passwords.some((password) => password.version === version))
     throw Object.assign(new Error('unknown PDF password'), { code: 'not-known-here' });
   const name = await ports.keys.pdfMailboxName({ stream: pdfPairStream(sender, recipient), version });
   if (name !== mailbox) throw new Error('the proof is for another mailbox');

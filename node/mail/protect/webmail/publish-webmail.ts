@@ -68,8 +68,8 @@ export function webmailServersJob({
       ({ writable }) => !writable,
       () => true,
     );
-    const currentKeys = `${Buffer.concat([spoolKey, queuePublicKey]).toString('base64')}${hosts}${isStandby}`;
-    if (position === models.position && published?.startsWith(currentKeys)) return;
+    const inputsKey = `${Buffer.concat([spoolKey, queuePublicKey]).toString('base64')}${hosts}${isStandby}`;
+    if (position === models.position && published?.startsWith(inputsKey)) return;
     const settings = {
       ...buildSharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
       timeZone: resolveTimeZone(localSettings),
@@ -83,7 +83,7 @@ export function webmailServersJob({
       isStandby,
       ...(hosts !== null && { hosts: parseHostCertificates(hosts) }),
     };
-    const state = `${currentKeys}${JSON.stringify(file)}`;
+    const state = `${inputsKey}${JSON.stringify(file)}`;
     if (state !== published)
       replaceFile(
         layout.queueWebmail,
@@ -101,6 +101,7 @@ function buildSharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: 
   const { webmail, users, pdf } = models;
   const { policy } = webmail;
   const domains = [...users.domains()].map(({ domain }) => domain).sort();
+  // `look` names the domain whose branding the servers use by default.
   const brandingDomain = policy.look ?? domains[0] ?? '';
   const brandings = LANGUAGES.map((language) => {
     const { organisation, colour, logo, footer } = getDomainBranding(models, brandingDomain, language);
@@ -175,14 +176,12 @@ function toSite(template: TemplateRecord): Omit<Site, 'domains'> {
 
 /** Whether a setting is in use that older servers ignore. */
 function needsUpgrade(models: ReadModels): boolean {
-  return [
-    models.contact.settings.uploadLinks || models.contact.settings.mailboxes.length > 0,
-    [...models.pdf.templates()].some(([, { webmailUrl }]) => Boolean(webmailUrl)),
-    models.sharedCertificates.hosts().some(({ server }) => server === 'webmail'),
-    models.webmail.policy.senderControl,
-    models.webmail.policy.shortPasswords,
-    // One line for each such setting.
-  ].includes(true);
+  const { uploadLinks, mailboxes } = models.contact.settings;
+  const { senderControl, shortPasswords } = models.webmail.policy;
+  const usesContactPage = uploadLinks || mailboxes.length > 0;
+  const hasCustomUrl = [...models.pdf.templates()].some(([, { webmailUrl }]) => Boolean(webmailUrl));
+  const hasSharedCertificate = models.sharedCertificates.hosts().some(({ server }) => server === 'webmail');
+  return [usesContactPage, hasCustomUrl, hasSharedCertificate, senderControl, shortPasswords].includes(true);
 }
 
 async function toWebmailRoute(

@@ -21,7 +21,7 @@ import {
 } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { RecallScope } from '#node/partners/webmail-accounts/recall-offer.ts';
 import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type {
   OnlineCopy,
   SentMessage,
@@ -75,7 +75,7 @@ export async function applySenderRequest(
     if (status === 'waiting' && requested.action !== 'expire') {
       const item = waitingItemId(spoolId, address);
       const facts = { recipient: addressKey(address), sender, servers: [], by: 'sender' } as const;
-      const command = { type: 'TakeLetterBack', ...facts, at: atMs } as const;
+      const command = { type: 'RecallMessage', ...facts, at: atMs } as const;
       await execute(
         ports.ledger,
         messageStatusDecider,
@@ -183,7 +183,7 @@ async function findScopedMessage(
     if (address === undefined) return [];
     return [{ address, status: 'sent', copies: [{ item, address }], readAtMs: null, isDeleted: false }];
   });
-  return { spoolId, atMs: spooledAtMs(spoolId) ?? 0, recipients: [...new Set(recipients)] };
+  return { spoolId, atMs: parseSpoolIdTime(spoolId) ?? 0, recipients: [...new Set(recipients)] };
 }
 
 export async function findRecalledRecipients(

@@ -32,7 +32,7 @@ interface Ports extends CodeHandlerPorts {
 }
 
 export function addressCodeHandlers(ports: Ports): RequestHandler[] {
-  /** The message of an error could quote a code. */
+  /** Omits the error message, which could contain a code. */
   const logFailure = ({ name, code }: NodeJS.ErrnoException): void =>
     ports.log.warn({ fault: code ?? name }, 'cannot send a sign-in code');
 
@@ -62,6 +62,7 @@ async function requireWritableLog({ ledger }: Ports): Promise<void> {
 async function resolveAddressChannel(ports: Ports, { address, message }: AddressParams) {
   if (message === null) return null;
   const linkKey = await ports.pdfKeys.signInSecret({ purpose: 'links' });
+  // The card is the message's metadata, encrypted with the token of its link.
   const card = openCard(message.card, linkToken(linkKey, message.mailbox, message.item));
   const channel =
     card?.grant.mailbox === message.mailbox ? await resolveCodeChannel(ports, card.grant, 'email') : null;

@@ -11,7 +11,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
-import { codeSms } from '#domain/partners/webmail/sign-in-notices.ts';
+import { formatCodeSms } from '#domain/partners/webmail/sign-in-notices.ts';
 import {
   accountStream,
   hasShortPassword,
@@ -19,9 +19,9 @@ import {
 } from '#domain/partners/webmail/webmail-account.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { getDomainBranding, getWebmailUrl } from '#node/partners/page-kit/branding.ts';
-import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
+import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
-import { type Grant, isAuthentic } from '#node/partners/webmail/protocol/message-link.ts';
+import { type Grant, isAuthenticGrant } from '#node/partners/webmail/protocol/message-link.ts';
 import {
   type CodeMethod,
   SEND_CODE,
@@ -52,7 +52,7 @@ export async function findGrantAccount(
   { models, pdfKeys }: Pick<ProtectContext, 'models'> & Pick<CodePorts, 'pdfKeys'>,
   grant: Grant,
 ): Promise<WebmailAccount | null> {
-  if (!isAuthentic(await pdfKeys.signInSecret({ purpose: 'links' }), grant)) return null;
+  if (!isAuthenticGrant(await pdfKeys.signInSecret({ purpose: 'links' }), grant)) return null;
   const account = models.webmail.findAccountByName(grant.mailbox);
   return account?.status === 'open' && account.opened === grant.opened ? account : null;
 }
@@ -150,7 +150,7 @@ export const codeTraceFields = (
   purpose: 'code',
   sender,
   recipient: address,
-  message: spoolIdOfItem(item) ?? undefined,
+  message: parseItemSpoolId(item) ?? undefined,
 });
 
 export const emailCode = (
@@ -164,7 +164,7 @@ export const emailCode = (
     language,
     from: sender,
     to,
-    signLike: 'webmail',
+    signing: 'webmail',
     expiresAtMs: ports.nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
     traced,
     content: codeNotice(language, { site: 'message', code, minutes: CODE_VALID_MINUTES }),
@@ -176,6 +176,10 @@ async function sendCodeBySms(
 ): Promise<boolean> {
   const { organisation } = getDomainBranding(models, domainOf(sender).toLowerCase(), language);
   const host = URL.parse(getWebmailUrl(models, sender) ?? '')?.hostname ?? '';
-  const result = await sms.sendSms({ to, text: codeSms(language, { code, organisation, host }), traced });
+  const result = await sms.sendSms({
+    to,
+    text: formatCodeSms(language, { code, organisation, host }),
+    traced,
+  });
   return mayHaveBeenSent(result);
 }

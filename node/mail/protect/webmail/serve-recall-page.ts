@@ -40,18 +40,19 @@ export const recallPageHandler = (ports: Ports): RequestHandler =>
 
 async function respond(
   ports: Ports,
-  { token, page, change, row: id }: RecallPageParams,
+  { token, page, change, row: rowId }: RecallPageParams,
 ): Promise<RecallPageResult> {
-  const opened = await openRecallToken(ports.keys, token);
-  if (opened === null) return { kind: 'invalid' };
-  const { spoolId, holder: sender, subject } = opened;
+  const tokenData = await openRecallToken(ports.keys, token);
+  if (tokenData === null) return { kind: 'invalid' };
+  const { spoolId, holder: sender, subject } = tokenData;
   const message = await ports.sentMessages.byId(spoolId);
   if (message === null) return { kind: 'unknown' };
   const deadlineMs = performance.now() + CONFIRMATION_MS;
   let entries = await loadEntries(ports, message);
   let hasFailed = false;
   if (change) {
-    const selected = entries.filter(({ row }) => (id ?? row.id) === row.id && isOpen(row));
+    // Without a row id, the change applies to every recipient.
+    const selected = entries.filter(({ row }) => (rowId ?? row.id) === row.id && isOpen(row));
     const recipients = selected.map(({ recipient }) => recipient);
     const request = { id: randomUUID(), sender, change, via: 'page', subject } as const;
     try {
@@ -130,16 +131,17 @@ function toCopyState(
   if (finalResult === 'withdrawn') return { state: 'withdrawn' };
   const requests = [recall, withdraw, expire];
   // The trace does not say which of several copies was deleted.
-  const isGone = requests.some((request) => request?.end === 'gone') || (isDeleted && copies.length === 1);
+  const isGone =
+    requests.some((request) => request?.outcome === 'gone') || (isDeleted && copies.length === 1);
   if (isGone) return { state: 'gone' };
-  if (recall?.end === null || withdraw) return { state: 'pending' };
-  const isRead = readAtMs !== null || requests.some((request) => request?.end === 'read');
+  if (recall?.outcome === null || withdraw) return { state: 'pending' };
+  const isRead = readAtMs !== null || requests.some((request) => request?.outcome === 'read');
   const openState = {
     state: isRead ? 'read' : 'unread',
     readAtMs: readAtMs ?? undefined,
-    wasNotRecalled: recall?.end === 'read',
+    wasNotRecalled: recall?.outcome === 'read',
   } as const;
-  if (expire?.end === null) return { ...openState, pendingExpiryMs: expire.untilMs };
+  if (expire?.outcome === null) return { ...openState, pendingExpiryMs: expire.untilMs };
   const expiresAtMs = expire?.untilMs ?? copy.expiresAtMs ?? undefined;
   return expiresAtMs !== undefined && expiresAtMs <= nowMs
     ? { state: 'gone' }

@@ -44,12 +44,12 @@ export function serveRequests({ layout, keys, log }: Ports, handlers: readonly R
 
   async function respond(id: string): Promise<void> {
     const requestPath = join(folder, `${id}.request`);
-    const box = readTextIfExists(requestPath);
-    if (box === null) return;
+    const sealedRequest = readTextIfExists(requestPath);
+    if (sealedRequest === null) return;
     rmSync(requestPath, { force: true });
-    const text = Buffer.from(await keys.openSealedKey({ box: Buffer.from(box, 'base64url') })).toString(
-      'utf8',
-    );
+    const text = Buffer.from(
+      await keys.openSealedKey({ box: Buffer.from(sealedRequest, 'base64url') }),
+    ).toString('utf8');
     const { name, params, responseKey } = requestEnvelopeSchema.parse(JSON.parse(text));
     const handler = handlers.find((candidate) => candidate.name === name);
     const result = await handler?.run(params).catch((error: Error) => logFailure(name, error));

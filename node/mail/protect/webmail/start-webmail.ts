@@ -23,7 +23,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SentMessages } from '#node/storage/trace/sent-messages.ts';
 import type { Sms } from '../sms/sms.ts';
-import { createNoteHandler } from './apply-notification.ts';
+import { createNotificationHandler } from './apply-notification.ts';
 import { forgottenPasswordHandlers } from './forgotten-password.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 import { startSubmissionImport } from './import-submissions.ts';
@@ -53,10 +53,10 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
     spare: layout.webmailSpare,
     contentLabel: 'webmail messages',
   });
-  const copies = createSecondCopy(layout, node, log);
+  const secondCopy = createSecondCopy(layout, node, log);
   const ports = { ...deps, write: createSystemMailWriter(deps) };
-  const handleNote = createNoteHandler(ports);
-  const stopImport = startSubmissionImport({ ...ports, spool, secondCopy: copies, handleNote });
+  const handleNotification = createNotificationHandler(ports);
+  const stopImport = startSubmissionImport({ ...ports, spool, secondCopy, handleNotification });
   const stopServing = serveRequests(ports, [
     recallPageHandler(ports),
     ...codeHandlers(ports),
@@ -66,7 +66,7 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
     ...visitorHandlers(ports),
   ]);
   const shutdown = new ShutdownStack();
-  for (const resource of [copies, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
+  for (const resource of [secondCopy, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
   return shutdown;
 }
 

@@ -5,7 +5,7 @@
 
 import { READER_STARVED } from '#node/formats/inspection/port.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
-import { IN_NO_TOKEN } from '#node/pki/keys/keys-error.ts';
+import { KEY_IN_NO_TOKEN_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 
 /** The rule requires a time stamp and no TSA provides one (node/mail/protect/pipeline/protect/smime.ts). */
@@ -58,12 +58,12 @@ const SELF_EXPLANATORY_CODES: ReadonlySet<string> = new Set([
   'unavailable',
 ]);
 
-/** The cause: a dependency (`elsewhere`), unknown (`doubtful`) or the message itself (`mail`). */
-export type Fault = 'elsewhere' | 'doubtful' | 'mail';
+/** What caused the exception. */
+export type Fault = 'dependency' | 'uncertain' | 'message';
 
 export function classifyFault(code: string | undefined): Fault {
-  if (TRANSIENT_CODES.has(code ?? '')) return 'elsewhere';
-  return UNCERTAIN_CODES.has(code ?? '') ? 'doubtful' : 'mail';
+  if (TRANSIENT_CODES.has(code ?? '')) return 'dependency';
+  return UNCERTAIN_CODES.has(code ?? '') ? 'uncertain' : 'message';
 }
 
 /**
@@ -71,7 +71,7 @@ export function classifyFault(code: string | undefined): Fault {
  * inspect, bounce or delete the message.
  */
 export const mayBePermanent = ({ message, code }: Error & { readonly code?: string }): boolean =>
-  code === 'unavailable' && (message.endsWith(IN_NO_TOKEN) || message === READER_STARVED);
+  code === 'unavailable' && (message.endsWith(KEY_IN_NO_TOKEN_MESSAGE) || message === READER_STARVED);
 
 /** The deferral reason shown to operators. Messages that wait for the same thing get the same text. */
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {

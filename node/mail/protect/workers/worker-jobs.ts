@@ -15,11 +15,11 @@ export function serveJobs<Job, Report, Port = unknown>(
 
   let nextRequestId = 1;
   const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const callMain: Call<Port> = (request, params) =>
+  const callMain: Call<Port> = (method, params) =>
     new Promise((resolve, reject) => {
       const id = nextRequestId++;
       pending.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      post({ call: id, method: request, params });
+      post({ call: id, method, params });
     });
   const run = createRunner(callMain);
 
@@ -36,12 +36,12 @@ export function serveJobs<Job, Report, Port = unknown>(
         (error: Error & { code?: string }) => {
           const reason = waitReason(error);
           const fault = classifyFault(error.code);
-          if (fault === 'mail') post({ failed: job, reason });
+          if (fault === 'message') post({ failed: job, reason });
           else
             post({
               later: job,
               reason,
-              isUncertain: fault === 'doubtful',
+              isUncertain: fault === 'uncertain',
               mayBePermanent: mayBePermanent(error),
             });
         },

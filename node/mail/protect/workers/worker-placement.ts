@@ -13,13 +13,13 @@ const RECENT_MS = 200;
 export interface WorkerLoad {
   small: number;
   large: number;
-  /** When its last job ended, if that job was quick. */
-  quickAtMs: number;
+  /** When its last job ended, if that job was fast. */
+  lastFastJobAtMs: number;
 }
 
 interface PlacementOptions {
   readonly isSmall: boolean;
-  /** The limit for large messages, and for all messages in a worker that is not quick. */
+  /** The limit for large messages, and for all messages in a worker that is not fast. */
   readonly perWorkerMax: number;
   readonly nowMs: number;
 }
@@ -37,16 +37,16 @@ export function chooseWorker(
   workers: readonly (WorkerLoad | null)[],
   { isSmall, perWorkerMax, nowMs }: PlacementOptions,
 ): number | null {
-  const isQuick = (worker?: WorkerLoad | null): boolean =>
-    worker?.large === 0 && nowMs - worker.quickAtMs < RECENT_MS;
+  const isFast = (worker?: WorkerLoad | null): boolean =>
+    worker?.large === 0 && nowMs - worker.lastFastJobAtMs < RECENT_MS;
 
   function leastLoaded(indices: readonly number[]): number | null {
     let best: number | null = null;
     let lowestLoad = perWorkerMax;
     for (const index of indices) {
       const worker = workers[index];
-      const load = worker ? (worker.large + worker.small) / (isQuick(worker) ? SMALL_PER_LARGE : 1) : 0;
-      if (worker && (load === 0 || (isSmall && isQuick(worker) && load < perWorkerMax))) return index;
+      const load = worker ? (worker.large + worker.small) / (isFast(worker) ? SMALL_PER_LARGE : 1) : 0;
+      if (worker && (load === 0 || (isSmall && isFast(worker) && load < perWorkerMax))) return index;
       if (load < lowestLoad) {
         best = index;
         lowestLoad = load;
@@ -60,6 +60,6 @@ export function chooseWorker(
   const allowed = indices.slice(0, -1);
   const withoutLarge = allowed.filter((index) => !workers[index]?.large);
   // If those are full and making no progress, waiting for them could take longer than sharing with large messages.
-  const isProgressing = withoutLarge.some((index) => isQuick(workers[index]));
+  const isProgressing = withoutLarge.some((index) => isFast(workers[index]));
   return leastLoaded(withoutLarge) ?? (isProgressing ? null : leastLoaded(allowed));
 }

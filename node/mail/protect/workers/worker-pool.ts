@@ -2,7 +2,7 @@
  * A pool of killable worker threads with memory and time limits.
  *
  * Several messages normally share a worker. If it dies or a message times out, all of its jobs end as `crashed` and the
- * caller decides what to do; a suspect can be run `alone`, in a dedicated worker. `run` never rejects.
+ * caller decides what to do; a suspect can be run in a `dedicated` worker. `run` never rejects.
  */
 
 import { Worker } from 'node:worker_threads';
@@ -12,7 +12,7 @@ import { isModuleMissing } from './fault.ts';
 import { chooseWorker, type WorkerLoad } from './worker-placement.ts';
 
 /** A worker full of ordinary messages finishes each in a fraction of this. */
-const QUICK_MS_MAX = 1000;
+const FAST_JOB_MS_MAX = 1000;
 
 const IDLE_WORKER_TTL_MS = 1000;
 
@@ -51,15 +51,15 @@ export type JobResult<R> =
   | { readonly kind: 'crashed'; readonly reason: string };
 
 /**
- * `together` shares a worker with other jobs, and `alone` starts a new one. `in-turn` has a worker to itself too, but
- * may take over that of the previous such job, because starting one costs as much as a hundred small messages.
+ * A `shared` job runs alongside others; a `dedicated` one gets a new worker. An `exclusive` job also runs alone, but
+ * may reuse the worker of the previous one, because starting one costs as much as a hundred small messages.
  */
-type RunMode = 'together' | 'in-turn' | 'alone';
+type RunMode = 'shared' | 'exclusive' | 'dedicated';
 
 export interface WorkerPool<J, R> {
   run(job: J, mode: RunMode): Promise<JobResult<R>>;
   /** The number of running jobs. */
-  readonly busy: number;
+  readonly runningJobs: number;
   /** Stops starting jobs. Queued ones end as `later`; running ones continue. */
   drain(): void;
   /** Ends a queued job as `later`. */
@@ -82,7 +82,7 @@ interface Slot extends WorkerLoad {
   readonly worker: Worker;
   readonly post: (message: ToWorker) => void;
   readonly jobs: Map<number, (result: JobResult<never>) => void>;
-  readonly alone: boolean;
+  readonly isDedicated: boolean;
   isKilled: boolean;
 }
 
@@ -98,16 +98,16 @@ export function createWorkerPool<J, R, Port = unknown>(
   options: PoolOptions<J, NoInfer<Port>>,
 ): WorkerPool<J, R> {
   let nextJobId = 1;
-  let busy = 0;
+  let runningJobs = 0;
   let stopped = false;
   let draining = false;
-  const shared: (Slot | null)[] = new Array(options.workers + 1).fill(null);
+  const sharedSlots: (Slot | null)[] = new Array(options.workers + 1).fill(null);
   const slots = new Set<Slot>();
-  /** The idle worker of the last `in-turn` job. */
+  /** The idle worker of the last `exclusive` job. */
   let idleWorker: { readonly slot: Slot; readonly timer: NodeJS.Timeout } | null = null;
   const waiting: Record<SizeClass, Queued<J>[]> = { small: [], large: [] };
 
-  function spawn(alone: boolean): Slot {
+  function spawn(isDedicated: boolean): Slot {
     const worker = new Worker(options.entry, {
       workerData: options.workerData,
       resourceLimits: {
@@ -120,10 +120,10 @@ export function createWorkerPool<J, R, Port = unknown>(
       worker,
       post,
       jobs: new Map(),
-      alone,
+      isDedicated,
       small: 0,
       large: 0,
-      quickAtMs: NEVER_MS,
+      lastFastJobAtMs: NEVER_MS,
       isKilled: false,
     };
     slots.add(slot);
@@ -170,10 +170,10 @@ export function createWorkerPool<J, R, Port = unknown>(
 
   function findFreeSlot(isSmall: boolean): Slot | null {
     const { perWorkerMax } = options;
-    const index = chooseWorker(shared, { isSmall, perWorkerMax, nowMs: performance.now() });
+    const index = chooseWorker(sharedSlots, { isSmall, perWorkerMax, nowMs: performance.now() });
     if (index === null) return null;
-    const slot = shared[index] ?? spawn(false);
-    shared[index] = slot;
+    const slot = sharedSlots[index] ?? spawn(false);
+    sharedSlots[index] = slot;
     return slot;
   }
 
@@ -190,8 +190,8 @@ export function createWorkerPool<J, R, Port = unknown>(
   /** Resolves to null if the pool is draining or the job is dequeued. */
   async function acquireSlot(job: J, mode: RunMode, size: SizeClass): Promise<Slot | null> {
     if (draining) return null;
-    if (mode === 'alone') return spawn(true);
-    if (mode === 'in-turn') return takeIdleWorker() ?? spawn(true);
+    if (mode === 'dedicated') return spawn(true);
+    if (mode === 'exclusive') return takeIdleWorker() ?? spawn(true);
     return new Promise((enter) => {
       waiting[size].push({ job, enter });
       admit(size);
@@ -214,8 +214,8 @@ export function createWorkerPool<J, R, Port = unknown>(
   }
 
   function retire(slot: Slot): void {
-    const index = shared.indexOf(slot);
-    if (index >= 0) shared[index] = null;
+    const index = sharedSlots.indexOf(slot);
+    if (index >= 0) sharedSlots[index] = null;
     if (idleWorker?.slot === slot) takeIdleWorker();
   }
 
@@ -232,7 +232,8 @@ export function createWorkerPool<J, R, Port = unknown>(
         clearTimeout(timer);
         slot.jobs.delete(id);
         const nowMs = performance.now();
-        slot.quickAtMs = result.kind === 'done' && nowMs - enteredMs <= QUICK_MS_MAX ? nowMs : NEVER_MS;
+        slot.lastFastJobAtMs =
+          result.kind === 'done' && nowMs - enteredMs <= FAST_JOB_MS_MAX ? nowMs : NEVER_MS;
         resolve(result as JobResult<R>);
       });
       slot.post({ job: id, input: job });
@@ -243,14 +244,14 @@ export function createWorkerPool<J, R, Port = unknown>(
     const size = options.isSmall?.(job) ? 'small' : 'large';
     const slot = await acquireSlot(job, mode, size);
     if (!slot || stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
-    busy += 1;
+    runningJobs += 1;
     const leave = options.onEnter?.(job);
     const result = await runInSlot(slot, job);
-    busy -= 1;
+    runningJobs -= 1;
     leave?.();
-    if (mode === 'in-turn' && result.kind === 'done' && !idleWorker)
+    if (mode === 'exclusive' && result.kind === 'done' && !idleWorker)
       idleWorker = { slot, timer: setTimeout(kill, IDLE_WORKER_TTL_MS, slot).unref() };
-    else if (slot.alone) kill(slot);
+    else if (slot.isDedicated) kill(slot);
     else slot[size] -= 1;
     admit('small');
     admit('large');
@@ -259,8 +260,8 @@ export function createWorkerPool<J, R, Port = unknown>(
 
   return {
     run,
-    get busy() {
-      return busy;
+    get runningJobs() {
+      return runningJobs;
     },
     drain() {
       draining = true;

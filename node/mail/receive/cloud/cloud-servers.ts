@@ -38,6 +38,7 @@ export interface CloudPeer {
   /** The mail domains whose mailboxes it hosts. */
   readonly domains: ReadonlySet<string>;
   readonly tenantId: string | null;
+  /** SHA-256 digests of the valid shared secrets. */
   readonly proofs: readonly Buffer[];
   /** Where mail for its domains is delivered; null while the mailer table decides that. */
   readonly mailboxHost?: { readonly host: string; readonly port: number } | null;
@@ -56,10 +57,10 @@ export function openCloudPeers(path: string, log: Log): () => readonly CloudPeer
     checkedMs = nowMs;
     try {
       const stats = statSync(path, { throwIfNoEntry: false });
-      const stamp = stats ? `${stats.ino} ${stats.mtimeMs} ${stats.size}` : '';
-      if (stamp === version) return peers;
+      const fileVersion = stats ? `${stats.ino} ${stats.mtimeMs} ${stats.size}` : '';
+      if (fileVersion === version) return peers;
       peers = stats ? fileSchema.parse(JSON.parse(readFileSync(path, 'utf8'))).servers.map(toCloudPeer) : [];
-      version = stamp;
+      version = fileVersion;
     } catch (error) {
       log.error({ error: (error as Error).message }, 'cannot read the list of cloud mail servers');
     }

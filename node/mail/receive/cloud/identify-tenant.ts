@@ -19,8 +19,8 @@ const EXCHANGE_NAME = 'mail.protection.outlook.com';
 
 const NONE: CloudRecognition = { kind: 'none' };
 
-const TENANT = 'x-ms-exchange-crosstenant-id';
-const AUTHENTICATED_AS = 'x-ms-exchange-crosstenant-authas';
+const TENANT_ID_FIELD = 'x-ms-exchange-crosstenant-id';
+const AUTH_AS_FIELD = 'x-ms-exchange-crosstenant-authas';
 const FROM_INSIDE = CLOUD_HEADERS.fromInside.toLowerCase();
 const FROM_OUTSIDE = CLOUD_HEADERS.fromOutside.toLowerCase();
 const OUTGOING = CLOUD_HEADERS.outgoing.toLowerCase();
@@ -28,7 +28,7 @@ const INCOMING = CLOUD_HEADERS.incoming.toLowerCase();
 const SECRET_FIELDS = new Set([FROM_INSIDE, FROM_OUTSIDE, OUTGOING, INCOMING]);
 
 const LOOP_MARK_CHARS_MAX = 200; // Our own marks are shorter.
-const OWN_PASSES_MAX = 6; // Incoming, forwarded out, and a second pass of each.
+const OWN_HOPS_MAX = 6; // Incoming, forwarded out, and a second pass of each.
 
 export interface TenantIdentification {
   /** Null if the message is not from a known tenant. */
@@ -48,21 +48,23 @@ export function identifyCloudTenant(
   const parsed = parseHeader(header, 0);
   if (parsed === null) return { origin: null, header, isLoop: false };
   const ownHopMarker = `by ${hostname} with `;
-  const passes = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(ownHopMarker)).length;
+  const ownHops = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(ownHopMarker)).length;
   return {
     origin: identifyOrigin(parsed, connection),
     header: withoutSecrets(header, parsed),
-    isLoop: passes > OWN_PASSES_MAX,
+    isLoop: ownHops > OWN_HOPS_MAX,
   };
 }
 
 function identifyOrigin(header: Header, { peers, isUnverified }: CloudConnection): CloudOrigin | null {
   const origins = peers.flatMap((peer) => {
-    const by =
+    const senderKind =
       peer.kind === 'exchange-online'
         ? identifyExchangeSender(header, peer)
         : identifyGoogleSender(header, peer);
-    return by === null ? [] : [{ server: peer.name, by: isUnverified ? ('stranger' as const) : by }];
+    return senderKind === null
+      ? []
+      : [{ server: peer.name, by: isUnverified ? ('stranger' as const) : senderKind }];
   });
   const [first, ...others] = origins;
   if (!first || others.length > 0) return null;
@@ -78,8 +80,8 @@ function uniqueFieldValue(header: Header, name: string): string | null {
 }
 
 function identifyExchangeSender(header: Header, { tenantId }: CloudPeer): CloudOrigin['by'] | null {
-  if (tenantId === null || uniqueFieldValue(header, TENANT)?.toLowerCase() !== tenantId) return null;
-  return uniqueFieldValue(header, AUTHENTICATED_AS)?.toLowerCase() === 'internal' ? 'tenant' : 'stranger';
+  if (tenantId === null || uniqueFieldValue(header, TENANT_ID_FIELD)?.toLowerCase() !== tenantId) return null;
+  return uniqueFieldValue(header, AUTH_AS_FIELD)?.toLowerCase() === 'internal' ? 'tenant' : 'stranger';
 }
 
 function identifyGoogleSender(

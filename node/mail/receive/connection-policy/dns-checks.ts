@@ -48,14 +48,14 @@ export function createDnsChecker(server?: string): DnsChecker {
     if (isIP(address) === 0) return 'unsure';
     const names = await settleLookup(resolver.resolvePtr(reverseName(address)));
     if (!Array.isArray(names)) return names;
-    const addresses = names.slice(0, NAMES_MAX).map(async (name) => {
+    const confirmations = names.slice(0, NAMES_MAX).map(async (name) => {
       const resolved = await settleLookup(
         isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name),
       );
       if (!Array.isArray(resolved)) return resolved;
       return resolved.some((candidate) => isSameAddress(candidate, address)) ? 'yes' : 'no';
     });
-    const confirmed = await Promise.all(addresses);
+    const confirmed = await Promise.all(confirmations);
     const result = combineResults(confirmed);
     return result === 'yes' ? { names: names.filter((_, i) => confirmed[i] === 'yes') } : result;
   }

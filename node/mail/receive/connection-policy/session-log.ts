@@ -27,7 +27,8 @@ export class SessionLog {
     if (!this.#logsCommands) return;
     const text = line.toString('utf8').slice(0, CHARS_MAX);
     const loggable = LOGGABLE_COMMAND.exec(text)?.[0] ?? '';
-    const command = loggable === '' ? '(not shown)' : /^AUTH/i.test(loggable) ? loggable : text;
+    const withoutCredentials = /^AUTH/i.test(loggable) ? loggable : text;
+    const command = loggable === '' ? '(not shown)' : withoutCredentials;
     this.#log.info({ session: this.#session, command }, 'smtp');
   }
 
@@ -37,7 +38,11 @@ export class SessionLog {
     if (this.#logsCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
   }
 
-  ended(facts: { readonly peerAddress: string; readonly listener: string; readonly helo: string }): void {
+  logSummary(facts: {
+    readonly peerAddress: string;
+    readonly listener: string;
+    readonly helo: string;
+  }): void {
     const { peerAddress: peer, listener, helo } = facts;
     const seconds = Math.round((performance.now() - this.#startedMs) / 1000);
     const fields = { peer, listener, helo, mails: this.#accepted, refused: this.#rejected, seconds };

@@ -60,11 +60,12 @@ export function readClientCertificate(socket: unknown): ClientCertificate | null
   if (!presented) return null;
   // Set by smtp-server from OpenSSL's result. It is a string, despite the types.
   const problem = socket.authorized ? '' : String(socket.authorizationError ?? 'not verified');
-  const isVerified = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(presented);
+  const isVerified = (problem === '' || problem === 'INVALID_PURPOSE') && hasTlsKeyUsage(presented);
   const nowMs = Date.now();
   return {
     sha256: fingerprintHex(presented),
     keySha256: sha256(presented.publicKey.export({ type: 'spki', format: 'der' })).toString('hex'),
+    // Whether the certificate is within its validity period.
     isInTime: presented.validFromDate.getTime() <= nowMs && nowMs <= presented.validToDate.getTime(),
     names: certificateNames(presented),
     issuer: presented.issuer.replaceAll('\n', ', '),
@@ -75,7 +76,7 @@ export function readClientCertificate(socket: unknown): ClientCertificate | null
 const fingerprintHex = ({ fingerprint256 }: X509Certificate): string =>
   fingerprint256.replaceAll(':', '').toLowerCase();
 
-function isForTls({ keyUsage }: X509Certificate): boolean {
+function hasTlsKeyUsage({ keyUsage }: X509Certificate): boolean {
   // Node's name for the extended key usages.
   return keyUsage === undefined || keyUsage.includes(CLIENT_AUTH) || keyUsage.includes(SERVER_AUTH);
 }

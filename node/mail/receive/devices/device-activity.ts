@@ -9,8 +9,10 @@ import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const TOO_OLD = /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;
-const NO_TRUST = /unknown ca|bad certificate|certificate unknown|alert certificate|unsupported certificate/i;
+const OLD_TLS_ERROR =
+  /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;
+const UNTRUSTED_CERTIFICATE_ERROR =
+  /unknown ca|bad certificate|certificate unknown|alert certificate|unsupported certificate/i;
 
 const WRITE_DELAY_MS = 2000;
 const REJECTIONS_MAX = 50;
@@ -58,7 +60,12 @@ export interface DeviceActivityLog {
   lastPeer(device: string): string | null;
   recordSubmission(device: string, peer: string, by: string): void;
   /** Records a rejection. `why` is its reason. */
-  refused(rejection: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
+  recordRejection(rejection: {
+    peer: string;
+    device: string | null;
+    why: RejectionReason;
+    detail: string;
+  }): void;
   close(): void;
 }
 
@@ -82,13 +89,13 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
       activity.devices[device] = { atMs: Date.now(), peer, by };
       scheduleWrite();
     },
-    refused(rejection) {
+    recordRejection(rejection) {
       const index = activity.refused.findIndex(
         ({ peer, device, why }) =>
           peer === rejection.peer && device === rejection.device && why === rejection.why,
       );
       const [previous] = index === -1 ? [] : activity.refused.splice(index, 1);
-      // Once: a device with an outdated password keeps trying for weeks.
+      // Logged only once: a device with an outdated password keeps trying for weeks.
       if (!previous) log.warn(rejection, 'device rejected');
       activity.refused.push({ ...rejection, atMs: Date.now(), count: (previous?.count ?? 0) + 1 });
       if (activity.refused.length > REJECTIONS_MAX) activity.refused.shift();
@@ -102,6 +109,11 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
   };
 }
 
+function classifyTlsFailure(description: string): RejectionReason | null {
+  if (OLD_TLS_ERROR.test(description)) return 'old-tls';
+  return UNTRUSTED_CERTIFICATE_ERROR.test(description) ? 'no-trust' : null;
+}
+
 /** Records a failed handshake on a submission listener, if the error shows what to fix on the device. */
 export function recordTlsFailure(
   error: Error & {
@@ -112,8 +124,8 @@ export function recordTlsFailure(
   activity: DeviceActivityLog,
 ): void {
   const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
-  const reason = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
+  const reason = classifyTlsFailure(description);
   const peer = error.remoteAddress ?? error.meta?.remoteAddress;
   // A plain disconnect is a port scan or a device that was switched off.
-  if (reason !== null && peer) activity.refused({ peer, device: null, why: reason, detail: '' });
+  if (reason !== null && peer) activity.recordRejection({ peer, device: null, why: reason, detail: '' });
 }

@@ -27,6 +27,7 @@ const devicesFileSchema = z.object({
       peers: z.array(z.string()),
       byAddress: z.boolean(),
       mailsPerHour: z.number().nullable(),
+      /** When the device expires. */
       endsAtMs: z.number().nullable(),
       passwords: z.array(z.object({ verifier: z.string(), untilMs: z.number().nullable() })),
       certificates: z.array(certificateSchema),

@@ -40,10 +40,10 @@ export interface PasswordCheck {
   verifyProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): AuthOutcome;
 }
 
-/** `usualPeer` returns the address of a device's last submission, including before a restart. */
+/** `getLastPeer` returns the address of a device's last submission, including before a restart. */
 export function createPasswordCheck(
   devices: DeviceRegistry,
-  usualPeer: (device: string) => string | null,
+  getLastPeer: (device: string) => string | null,
 ): PasswordCheck {
   const lockout = createLockout();
   const secret = randomBytes(32);
@@ -61,8 +61,8 @@ export function createPasswordCheck(
    */
   const lockoutKeys = (name: string, peer: string): [string, string] => {
     const deviceKey = toDeviceKey(name, peer);
-    const usual = usualPeer(name.toLowerCase());
-    return [deviceKey, usual !== null && toNetworkKey(usual) === toNetworkKey(peer) ? deviceKey : peer];
+    const lastPeer = getLastPeer(name.toLowerCase());
+    return [deviceKey, lastPeer !== null && toNetworkKey(lastPeer) === toNetworkKey(peer) ? deviceKey : peer];
   };
   const cacheKey = (device: RegisteredDevice, peer: string, password: string): string => {
     // Includes the verifiers, so that a password change invalidates the entry.
@@ -71,7 +71,7 @@ export function createPasswordCheck(
   };
 
   function recordSuccess(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
-    lockout.succeeded(...lockoutKeys(device.name, peer));
+    lockout.recordSuccess(...lockoutKeys(device.name, peer));
     for (const cachedPassword of [password, '']) successes.set(cacheKey(device, peer, cachedPassword), true);
     return device;
   }
@@ -109,7 +109,9 @@ export function createPasswordCheck(
         return 'wait';
       const checking = verify(device, verifiers, password, peer);
       if (digest) inFlight.set(digest, checking);
-      return checking.finally(() => digest && inFlight.delete(digest));
+      return checking.finally(() => {
+        if (digest) inFlight.delete(digest);
+      });
     },
     getScramParameters(name, peer) {
       const device = devices.findByName(name, peer);

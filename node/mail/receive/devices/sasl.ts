@@ -18,11 +18,11 @@ export type SaslStep =
 export type Exchange = (response: Buffer | null) => SaslStep | Promise<SaslStep>;
 
 export function createSaslExchange(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
-  if (mechanism === 'PLAIN') return plain(check, peer);
-  return mechanism === 'LOGIN' ? login(check, peer) : scram(check, peer);
+  if (mechanism === 'PLAIN') return createPlainExchange(check, peer);
+  return mechanism === 'LOGIN' ? createLoginExchange(check, peer) : createScramExchange(check, peer);
 }
 
-const plain =
+const createPlainExchange =
   (check: PasswordCheck, peer: string): Exchange =>
   async (response) => {
     if (response === null) return { challenge: '' };
@@ -34,7 +34,7 @@ const plain =
     return { name: identity, outcome: await check.verifyPassword(identity, password, peer) };
   };
 
-function login(check: PasswordCheck, peer: string): Exchange {
+function createLoginExchange(check: PasswordCheck, peer: string): Exchange {
   let name: string | null = null;
   return async (response) => {
     if (response === null) return { challenge: 'Username:' };
@@ -51,7 +51,7 @@ const NONCE_BYTES = 18;
 const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+))$/;
 const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([A-Za-z0-9+/]{43}=)$/;
 
-function scram(check: PasswordCheck, peer: string): Exchange {
+function createScramExchange(check: PasswordCheck, peer: string): Exchange {
   let firstRound: { header: string; first: string; name: string; nonce: string } | null = null;
   let finalStep: SaslStep | null = null;
   return (response) => {

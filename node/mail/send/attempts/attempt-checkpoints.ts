@@ -5,7 +5,7 @@
  */
 
 import type { StateJournal } from '../queue/state-journal.ts';
-import { type Attempt, stateDuring } from './attempt.ts';
+import { type Attempt, toInterimState } from './attempt.ts';
 
 /** Resolves when the attempt's current state is durable. */
 export type CheckpointAttempt = (attempt: Attempt) => Promise<void>;
@@ -22,7 +22,7 @@ export function createAttemptCheckpointer(
   const checkpoints = new WeakMap<Attempt, Checkpoint>();
 
   function write(attempt: Attempt): Promise<void> {
-    const state = stateDuring(attempt, now());
+    const state = toInterimState(attempt, now());
     const written = journal.put(state).then(() => {
       if (checkpoint.next === null) checkpoints.delete(attempt);
     });

@@ -92,7 +92,7 @@ export function recordResult(attempt: Attempt, index: number, result: DeliveryRe
 }
 
 /** The journal record after the attempt. */
-export function stateAfter(
+export function toFinalState(
   attempt: Attempt,
   change: Pick<QueuedState, 'nextAtMs' | 'held' | 'heldUntilMs'> & Pick<Attempt, 'delayNotified'>,
 ): QueuedState {
@@ -115,7 +115,7 @@ export function stateAfter(
     held: change.held || attempt.held,
     ...(attempt.isHeldByOperator && { isHeldByOperator: true }),
     ...(change.heldUntilMs === undefined ? {} : { heldUntilMs: change.heldUntilMs }),
-    delayTold: change.delayNotified, // The sender has had a delay notification (legacy name).
+    delayTold: change.delayNotified, // Whether the sender has had a delay notification (legacy name).
     unreachable: attempt.unreachable?.key ?? null,
     recipients: attempt.recipients,
     lastAnswer: attempt.lastAnswer,
@@ -125,24 +125,25 @@ export function stateAfter(
 }
 
 /** The journal record during the attempt, which counts only once it has had a reply. */
-export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
-  const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayNotified: attempt.delayNotified });
+export function toInterimState(attempt: Attempt, nowMs: number): QueuedState {
+  const state = toFinalState(attempt, { nextAtMs: nowMs, held: false, delayNotified: attempt.delayNotified });
   return attempt.hasResult ? state : { ...state, attempts: attempt.attempts - 1 };
 }
 
-const collectKeyIds = ({ encryptedTo = [], then = [] }: QueueHeader): string[] => [
+/** Includes the keys of the follow-up messages, which the header lists in `then`. */
+const collectKeyIds = ({ encryptedTo = [], then: followUps = [] }: QueueHeader): string[] => [
   ...encryptedTo,
-  ...then.flatMap(({ header }) => collectKeyIds(header)),
+  ...followUps.flatMap(({ header }) => collectKeyIds(header)),
 ];
 
 /** The follow-ups and sibling copies whose delivery the journal must remember for as long as this message waits, even for weeks. */
-const relatedQueueIds = ({ then = [], webmail }: QueueHeader): string[] => [
-  ...then.map(({ header }) => header.queueId),
+const relatedQueueIds = ({ then: followUps = [], webmail }: QueueHeader): string[] => [
+  ...followUps.map(({ header }) => header.queueId),
   ...(webmail?.beside ?? []),
 ];
 
 /** The record for a message whose header is unreadable. It is put on hold, so that an operator sees it. */
-export function unknownState(queueId: string, nowMs: number, lifetimeMs: number): QueuedState {
+export function createUnreadableState(queueId: string, nowMs: number, lifetimeMs: number): QueuedState {
   return {
     queueId,
     spoolId: '',
@@ -161,17 +162,17 @@ export function unknownState(queueId: string, nowMs: number, lifetimeMs: number)
   };
 }
 
-export interface Group {
+export interface DestinationGroup {
   readonly spec: DestinationSpec;
   readonly indices: number[];
 }
 
 /** Groups the waiting recipients by destination. */
-export function groupByDestination(attempt: Attempt, router: Router): Group[] {
-  const groups = new Map<string, Group>();
+export function groupByDestination(attempt: Attempt, router: Router): DestinationGroup[] {
+  const groups = new Map<string, DestinationGroup>();
   for (const index of waitingIndices(attempt)) {
-    const { address, comesBack } = recipientAt(attempt, index);
-    const routed = router(address, attempt.header.envelope.requireTls, comesBack, attempt.header);
+    const { address, comesBack: reentersGateway } = recipientAt(attempt, index);
+    const routed = router(address, attempt.header.envelope.requireTls, reentersGateway, attempt.header);
     const { tls, ignoresTlsDemands } = attempt.header;
     const unbound = ignoresTlsDemands ? ignoringTlsPolicy(routed) : routed;
     const spec = tls ? bindToTlsLevel(routed, tls.level, address) : unbound;

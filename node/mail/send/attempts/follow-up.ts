@@ -23,14 +23,14 @@ export async function queueFollowUps(
   { header }: Attempt,
   results: readonly DeliveryResult[],
 ): Promise<boolean> {
-  const { then } = header;
-  if (!then || !results.some(({ outcome }) => outcome === 'accepted')) return true;
+  const { then: followUps } = header;
+  if (!followUps || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
     // A follow-up's lifetime starts now, because its predecessor may have waited for days.
     await enqueueFollowUps(
-      then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })),
+      followUps.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })),
     );
-    for (const { header: next } of then)
+    for (const { header: next } of followUps)
       progress.notify({ type: 'reported', spoolId: toSpoolId(next.queueId), queueId: next.queueId });
     return true;
   } catch (error) {

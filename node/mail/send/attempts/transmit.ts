@@ -5,7 +5,7 @@
  */
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
-import type { Delivered } from '#node/mail/smtp-client/transaction.ts';
+import type { TransactionResult } from '#node/mail/smtp-client/transaction.ts';
 import {
   checkSendableAddress,
   needsContentScan,
@@ -25,7 +25,7 @@ export type Settle = (
 ) => Promise<void>;
 
 /**
- * Returns `again` if the remaining recipients need a new connection, because a cached one was dead or the server allows
+ * Returns `reconnect` if the remaining recipients need a new connection, because a cached one was dead or the server allows
  * one transaction per connection. Returns `unreadable` if the queue file is damaged.
  */
 export async function transmitMessage(
@@ -34,14 +34,14 @@ export async function transmitMessage(
   message: QueuedMessage,
   recipients: readonly EnvelopeRecipient[],
   settle: Settle,
-): Promise<'done' | 'again' | 'unreadable'> {
+): Promise<'done' | 'reconnect' | 'unreadable'> {
   let remaining = recipients.map((_, position) => position);
   // Do not reconnect immediately if a new connection delivered nothing.
   let mayReconnect = !isNewConnection;
   if (needsContentScan(message.header.envelope, connection.offer)) await message.scan();
   while (remaining.length > 0) {
     if (!connection.usable) {
-      if (mayReconnect) return 'again';
+      if (mayReconnect) return 'reconnect';
       await settle(
         remaining,
         repeatForEach(remaining, localResult('later', '4.4.2', 'lost connection')),
@@ -53,7 +53,7 @@ export async function transmitMessage(
     const batchRecipients = batch.map((position) => recipients[position] as EnvelopeRecipient);
     const { results, end } = await transmitBatch(connection, message, batchRecipients);
     if (end === 'unreadable') return end;
-    if (end === 'lost-unused' && mayReconnect) return 'again';
+    if (end === 'lost-unused' && mayReconnect) return 'reconnect';
     mayReconnect = results.some(({ outcome }) => outcome === 'accepted');
     const needsRetry = mayReconnect ? results.map(needsNewTransaction) : [];
     const settled = batch.flatMap((_, index) => (needsRetry[index] ? [] : [index]));
@@ -84,7 +84,7 @@ async function transmitBatch(
   connection: Connection,
   message: QueuedMessage,
   batch: readonly EnvelopeRecipient[],
-): Promise<Delivered> {
+): Promise<TransactionResult> {
   const rejections = batch.map(({ address }) => checkSendableAddress(address, connection.offer));
   const sendable = batch.filter((_, index) => rejections[index] === null);
   /** `results` covers only the sendable recipients, in order. */

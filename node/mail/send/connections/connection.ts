@@ -13,10 +13,10 @@ import {
   localResult,
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
-import { DialError, type Dialled } from '#node/mail/smtp-client/dial-host.ts';
+import { DialError, type DialedConnection } from '#node/mail/smtp-client/dial-host.ts';
 import {
-  type CommandLimits,
-  commandLimits,
+  type CommandTimeouts,
+  createCommandTimeouts,
   describeTls,
   getCertificateError,
   openSession,
@@ -34,8 +34,8 @@ import {
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { DANE_EE, formatTlsa, matchesTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
-import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
-import type { NextHopOffer, Transmission } from '#node/mail/smtp-client/transmission.ts';
+import { type TransactionResult, transact } from '#node/mail/smtp-client/transaction.ts';
+import type { NextHopCapabilities, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import type { DaneChecks } from '../tls/dane-check.ts';
 
@@ -63,13 +63,17 @@ export interface Connection {
   readonly evidence?: string;
   /** Null if the certificate would satisfy a `verified` route, or if there is none. */
   readonly certificateFault: string | null;
-  readonly offer: NextHopOffer;
+  readonly offer: NextHopCapabilities;
   readonly usable: boolean;
   /** The number of messages sent so far. */
   readonly sentCount: number;
   /** On the monotonic clock. */
   readonly openedAtMs: number;
-  deliver(transmission: Transmission, content: Buffer | Readable, sizeBytes: number): Promise<Delivered>;
+  deliver(
+    transmission: Transmission,
+    content: Buffer | Readable,
+    sizeBytes: number,
+  ): Promise<TransactionResult>;
   /** The listener is called once when the connection closes, whichever side closed it. */
   onEnd(listener: () => void): void;
   /** Sends QUIT and closes the connection. */
@@ -92,13 +96,13 @@ export class ConnectionError extends DialError {
 
 /** `level` is the effective TLS level, which a domain policy can raise above the route's, or a fallback lower. */
 export async function openConnection(
-  dialled: Dialled,
+  dialled: DialedConnection,
   level: TlsLevel,
   spec: DestinationSpec,
   settings: ConnectionSettings,
   keyExchange: KeyExchange,
 ): Promise<Connection> {
-  const limits = commandLimits(settings.idleTimeoutMs);
+  const timeouts = createCommandTimeouts(settings.idleTimeoutMs);
   try {
     const session = await openSession({
       socket: dialled.socket,
@@ -107,19 +111,19 @@ export async function openConnection(
       ownName: settings.hostname,
       isFromDns: spec.target.kind === 'mx',
       tls: TLS_MODE_BY_LEVEL[level],
-      limits,
+      timeouts,
       ...(spec.tenant
         ? { tlsOptions: { ...spec.tenant.tlsOptions(keyExchange), rejectUnauthorized: true } }
         : buildCertificateRules(dialled.requirement, level, settings, keyExchange)),
     });
-    if (spec.requiresTls && session.offered('REQUIRETLS') === null)
+    if (spec.requiresTls && session.getExtension('REQUIRETLS') === null)
       throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
     const isFallback =
-      spec.tls !== 'none' && describeTls(session) === null && session.offered('STARTTLS') !== null;
+      spec.tls !== 'none' && describeTls(session) === null && session.getExtension('STARTTLS') !== null;
     const authenticatedBy = getPeerAuthentication(dialled.requirement, level);
-    const connection = wrapSession(session, dialled, authenticatedBy, limits, isFallback);
-    return spec.boundTo
+    const connection = wrapSession(session, dialled, authenticatedBy, timeouts, isFallback);
+    return spec.requiredTlsLevel
       ? Object.assign(connection, { evidence: describeCertificate(session, dialled.requirement) })
       : connection;
   } catch (error) {
@@ -130,6 +134,7 @@ export async function openConnection(
   }
 }
 
+const EVIDENCE_RECORDS_MAX = 3;
 const EVIDENCE_CHARS_MAX = 200; // Per name or record. Both come from the other side.
 
 function describeCertificate({ socket }: SmtpSession, requirement: TlsRequirement): string {
@@ -140,7 +145,9 @@ function describeCertificate({ socket }: SmtpSession, requirement: TlsRequiremen
   const digest = fingerprint256.replaceAll(':', '').toLowerCase();
   const usable = requirement.kind === 'dane' ? requirement.usable : [];
   const pinned = usable.find((record) => record.usage === DANE_EE && matchesTlsa(record, certificate));
-  const records = pinned ? [pinned] : usable.filter(({ usage }) => usage !== DANE_EE).slice(0, 3);
+  const records = pinned
+    ? [pinned]
+    : usable.filter(({ usage }) => usage !== DANE_EE).slice(0, EVIDENCE_RECORDS_MAX);
   return [
     `certificate ${truncate(subject)}, issued by ${truncate(issuer)}, SHA-256 ${digest}`,
     ...records.map((record) => `TLSA ${truncate(formatTlsa(record))}`),
@@ -163,7 +170,7 @@ function buildCertificateRules(
     tlsOptions: check.options,
     verifyPeer(socket) {
       const verdict = check.verify(socket);
-      if (verdict === 'right') return null;
+      if (verdict === 'match') return null;
       if (verdict === 'learned') return new SessionError('tls', 'connect again', null, ANCHOR_LEARNED);
       return new SessionError('tls', verdict.text, null, verdict.code);
     },
@@ -176,8 +183,8 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
   if (describeTls(session) === null && spec.tls !== 'none')
     throw new Error('no TLS, so the password is not sent');
   // Repeated failures could lock the account for the other gateways too.
-  if (spec.passwordFile === null ? !spec.tenant : !existsSync(spec.passwordFile))
-    throw new Error(`this gateway has no password for ${spec.user}`);
+  const hasPassword = spec.passwordFile === null ? Boolean(spec.tenant) : existsSync(spec.passwordFile);
+  if (!hasPassword) throw new Error(`this gateway has no password for ${spec.user}`);
   // Editors add trailing newlines.
   const password =
     spec.passwordFile === null
@@ -198,7 +205,7 @@ function toStartFailureResult(error: unknown): DeliveryResult {
   return localResult('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
 }
 
-const formatNextHop = ({ hostname, address, port }: Dialled): string =>
+const formatNextHop = ({ hostname, address, port }: DialedConnection): string =>
   `${isIP(hostname) ? '' : hostname}[${address}]:${port}`;
 
 /** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
@@ -213,20 +220,20 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
 /** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
 function wrapSession(
   session: SmtpSession,
-  dialled: Dialled,
+  dialled: DialedConnection,
   authenticatedBy: PeerAuthentication | null,
-  limits: CommandLimits,
+  limits: CommandTimeouts,
   isFallback: boolean,
 ): Connection {
   const { socket, replies } = session;
   let sent = 0;
   // Between messages, the only thing a server sends is a shutdown notice (RFC 5321 §3.8).
   const watchForShutdown = (): void => {
-    replies.wake = () => socket.destroy();
+    replies.onActivity = () => socket.destroy();
     if (replies.hasUnsolicitedReply) socket.destroy();
   };
   watchForShutdown();
-  const offers = (extension: string): boolean => session.offered(extension) !== null;
+  const offers = (extension: string): boolean => session.getExtension(extension) !== null;
   return {
     nextHop: formatNextHop(dialled),
     tls: describeTls(session),
@@ -238,7 +245,7 @@ function wrapSession(
       binaryMime: offers('BINARYMIME') && offers('CHUNKING'),
       smtpUtf8: offers('SMTPUTF8'),
       requireTls: offers('REQUIRETLS'),
-      sizeBytesMax: Number.parseInt(session.offered('SIZE') ?? '', 10) || 0,
+      sizeBytesMax: Number.parseInt(session.getExtension('SIZE') ?? '', 10) || 0,
     },
     get usable() {
       return !socket.destroyed && socket.writable;
@@ -249,14 +256,14 @@ function wrapSession(
     openedAtMs: performance.now(),
     async deliver(transmission, content, sizeBytes) {
       sent += 1;
-      replies.wake = null;
+      replies.onActivity = null;
       const delivered = await transact(session, transmission, content, sizeBytes, limits, sent > 1);
       watchForShutdown();
       return isFallback ? { ...delivered, results: delivered.results.map(deferIfTlsRequired) } : delivered;
     },
     onEnd: (listener) => void socket.once('close', listener),
     quit() {
-      replies.wake = null;
+      replies.onActivity = null;
       socket.end('QUIT\r\n');
       const timer = setTimeout(() => socket.destroy(), CLOSE_WAIT_MS).unref();
       socket.once('close', () => clearTimeout(timer));

@@ -9,7 +9,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { DialError, type Dialled, formatServer } from '#node/mail/smtp-client/dial-host.ts';
+import { DialError, type DialedConnection, formatServer } from '#node/mail/smtp-client/dial-host.ts';
 import { ANCHOR_LEARNED, LARGE_HELLO_FAILED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
@@ -38,7 +38,7 @@ const CLASSIC_TTL_MS = DAY_MS; // Retrying the hybrid key exchange can cost a wh
 
 export type RecordTlsSession = (
   spec: DestinationSpec,
-  dialled: Dialled,
+  dialled: DialedConnection,
   outcome: Connection | ConnectionError,
 ) => void;
 
@@ -58,7 +58,7 @@ export interface ConnectedServer {
   /** In the format of `formatServer`. */
   readonly server: string;
   /** The destination has more than one server. */
-  readonly hasOthers: boolean;
+  readonly hasOtherServers: boolean;
 }
 
 export interface Connector {
@@ -71,27 +71,27 @@ export interface Connector {
 export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
   const { now, connectionSettings } = ports;
   /** Consecutive failed handshakes, by server. */
-  const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
+  const failedHandshakes = new Map<string, { firstMs: number; lastMs: number }>();
   /** The servers that could be reached only with a classic key exchange, and since when. */
   const classicServers = new Map<string, number>();
 
   function pruneExpired(): void {
     for (const [server, sinceMs] of classicServers)
       if (now() - sinceMs > CLASSIC_TTL_MS) classicServers.delete(server);
-    for (const [server, { lastMs }] of handshakes)
-      if (now() - lastMs > HANDSHAKE_TTL_MS) handshakes.delete(server);
+    for (const [server, { lastMs }] of failedHandshakes)
+      if (now() - lastMs > HANDSHAKE_TTL_MS) failedHandshakes.delete(server);
   }
 
   /** True when its handshakes have been failing for at least one retry interval. */
   function recordFailedHandshake(server: string): boolean {
     pruneExpired();
-    const { firstMs = now() } = handshakes.get(server) ?? {};
-    handshakes.set(server, { firstMs, lastMs: now() });
+    const { firstMs = now() } = failedHandshakes.get(server) ?? {};
+    failedHandshakes.set(server, { firstMs, lastMs: now() });
     return now() - firstMs >= ports.retryDelayMs(1);
   }
 
   async function open(
-    dialled: Dialled,
+    dialled: DialedConnection,
     level: TlsLevel,
     keyExchange: KeyExchange,
   ): Promise<Connection | ConnectionError> {
@@ -109,7 +109,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     const server = formatServer(dialled);
     if (outcome instanceof ConnectionError) classicServers.delete(server);
     else {
-      handshakes.delete(server);
+      failedHandshakes.delete(server);
       if (keyExchange === 'classic' && !classicServers.has(server)) classicServers.set(server, now());
     }
     return outcome;
@@ -132,7 +132,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
         // 4.7.5: the domain's policy allows none of its servers.
         if (
           failed.length === 0 &&
-          spec.boundTo &&
+          spec.requiredTlsLevel &&
           error instanceof DialError &&
           error.result.status === '4.7.5'
         )
@@ -143,9 +143,12 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       if (dialled === null) break;
       const server = formatServer(dialled);
       const level = effectiveTlsLevel(dialled.requirement, spec.tls);
-      if (spec.boundTo && !meetsLevel(getPeerAuthentication(dialled.requirement, level), spec.boundTo)) {
+      if (
+        spec.requiredTlsLevel &&
+        !meetsLevel(getPeerAuthentication(dialled.requirement, level), spec.requiredTlsLevel)
+      ) {
         dialled.socket.destroy();
-        const text = `${dialled.hostname} is not covered by ${spec.boundTo === 'dane' ? 'DANE' : 'DANE or MTA-STS'}`;
+        const text = `${dialled.hostname} is not covered by ${spec.requiredTlsLevel === 'dane' ? 'DANE' : 'DANE or MTA-STS'}`;
         failed.push({ server, error: unverifiedError({ text }), mayFallBack: false });
         continue;
       }
@@ -154,7 +157,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const keyExchange = isClassicRetry || classicServers.has(server) ? 'classic' : 'hybrid';
       const connection = await open(dialled, isPlainText ? 'none' : level, keyExchange);
       if (!(connection instanceof ConnectionError))
-        return { connection, server, hasOthers: dialled.hasOthers === true };
+        return { connection, server, hasOtherServers: dialled.hasOtherServers === true };
       if (connection.code === ANCHOR_LEARNED) continue;
       if (needsClassicRetry(connection.code, keyExchange)) {
         isClassicRetry = true;
@@ -165,15 +168,16 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
         : withPolicyHint(connection, dialled.requirement);
       // A password is never sent in plain text.
       const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
-      const isUnverified = spec.boundTo && error.result.outcome === 'later' && isTlsFault(connection);
+      const isUnverified =
+        spec.requiredTlsLevel && error.result.outcome === 'later' && isTlsFault(connection);
       failed.push({ server, error: isUnverified ? unverifiedError(error.result) : error, mayFallBack });
     }
     // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
-    const decisive =
+    const reportedFailure =
       failed.find(({ mayFallBack }) => mayFallBack) ??
       failed.findLast(({ error }) => error.result.outcome === 'later' && !error.result.isUnverified) ??
       (failed.at(-1) as FailedServer);
-    return { error: decisive.error, failed };
+    return { error: reportedFailure.error, failed };
   }
 
   return {
@@ -200,7 +204,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     },
     get isIdle() {
       pruneExpired();
-      return handshakes.size === 0 && classicServers.size === 0;
+      return failedHandshakes.size === 0 && classicServers.size === 0;
     },
   };
 }
@@ -238,7 +242,7 @@ function requireTlsFailure(error: ConnectionError): DialError {
  * excluded.
  */
 export function createSessionRecorder(statistics: Pick<TlsStatistics, 'record'>): RecordTlsSession {
-  return ({ target, ignoresTlsPolicy }, { requirement, hostname, address, from = '' }, outcome) => {
+  return ({ target, ignoresTlsPolicy }, { requirement, hostname, address, sourceAddress = '' }, outcome) => {
     if (target.kind !== 'mx' || ignoresTlsPolicy) return;
     const fault =
       outcome instanceof ConnectionError
@@ -246,7 +250,7 @@ export function createSessionRecorder(statistics: Pick<TlsStatistics, 'record'>)
         : connectionFailureCode(outcome, requirement, hostname);
     const host = hostname.toLowerCase();
     if (fault !== 'network')
-      statistics.record({ domain: target.domain, requirement, host, address, from, fault });
+      statistics.record({ domain: target.domain, requirement, host, address, from: sourceAddress, fault });
   };
 }
 

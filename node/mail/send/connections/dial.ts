@@ -18,12 +18,12 @@ import type { DestinationSpec, HopTarget } from '#node/mail/routing/mailer-table
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import {
   DialError,
-  type Dialled,
+  type DialedConnection,
   type DialOptions,
   dialHost,
   formatServer,
-  ownAddresses,
-  type Source,
+  listOwnAddresses,
+  type SourceAddressOptions,
 } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
@@ -40,13 +40,13 @@ import { createMxRecords, type OwnHost, type ResolveRecords } from './mx-records
 
 const BACKOFF_MS = 60_000;
 
-export type Dial = (spec: DestinationSpec, options: DialOptions) => Promise<Dialled>;
+export type Dial = (spec: DestinationSpec, options: DialOptions) => Promise<DialedConnection>;
 
 export interface MxResolver {
   readonly resolveRecords: ResolveRecords;
   readonly blockLocalAddresses: boolean;
   /** Without it, an MX host is recognised as this gateway only by its EHLO reply. */
-  readonly own?: OwnHost | undefined;
+  readonly ownHost?: OwnHost | undefined;
   /** Null if MTA-STS is disabled. */
   readonly policies: Pick<StsPolicies, 'getPolicy'> | null;
   /** Null if no validating resolver is configured, which disables DANE. */
@@ -63,9 +63,9 @@ export const resolveWithSystemDns: ResolveRecords = async (domain, type) =>
   (await resolver.resolve(domain, type)) as unknown[];
 
 /** `source` applies to SMTP connections to other servers. */
-export function createDial(mx: MxResolver, source: Source = {}): Dial {
+export function createDial(mx: MxResolver, source: SourceAddressOptions = {}): Dial {
   return (spec, dialOptions) => {
-    const options = spec.isOwn || spec.webmail ? dialOptions : { ...dialOptions, source };
+    const options = spec.isOwnListener || spec.webmail ? dialOptions : { ...dialOptions, source };
     return spec.target.kind === 'host'
       ? dialHost(spec.target.host, spec.port, options)
       : dialMx(spec.target.domain, spec.port, options, adaptResolver(spec, mx)).catch((error: unknown) => {
@@ -80,7 +80,7 @@ function adaptResolver({ target, ignoresTlsPolicy }: DestinationSpec, mx: MxReso
   return {
     ...mx,
     ...(ignoresTlsPolicy ? { policies: null, ignoresDane: true } : {}),
-    ...(isNamed ? { blockLocalAddresses: false, own: undefined } : {}),
+    ...(isNamed ? { blockLocalAddresses: false, ownHost: undefined } : {}),
   };
 }
 
@@ -100,11 +100,16 @@ interface MxError extends Error {
   readonly detail?: string;
 }
 
-async function dialMx(domain: string, port: number, options: DialOptions, mx: MxResolver): Promise<Dialled> {
+async function dialMx(
+  domain: string,
+  port: number,
+  options: DialOptions,
+  mx: MxResolver,
+): Promise<DialedConnection> {
   const { source = {} } = options;
   const policy = (await mx.policies?.getPolicy(domain)) ?? null;
   const { dns, ignoresDane = false } = mx;
-  const records = createMxRecords(mx.resolveRecords, { port, policy, dns, ignoresDane }, mx.own, source);
+  const records = createMxRecords(mx.resolveRecords, { port, policy, dns, ignoresDane }, mx.ownHost, source);
   // Loaded lazily. A gateway with a route for every next hop never needs it.
   const { default: mxConnect } = await import('mx-connect');
   try {
@@ -132,9 +137,9 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
       hostname,
       address: host,
       port: connection.port,
-      from: socket.localAddress,
+      sourceAddress: socket.localAddress,
       requirement,
-      hasOthers: records.addresses > 1,
+      hasOtherServers: records.addresses > 1,
     };
   } catch (error) {
     const { code } = error as MxError;
@@ -186,8 +191,8 @@ function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
   let roundRobinCounter = 0;
 
-  function orderHops({ target, port, others = [], spread }: DestinationSpec): Hop[] {
-    const hops: Hop[] = [{ target, port }, ...others];
+  function orderHops({ target, port, fallbackHops = [], spread }: DestinationSpec): Hop[] {
+    const hops: Hop[] = [{ target, port }, ...fallbackHops];
     const from = spread ? roundRobinCounter++ % hops.length : 0;
     const rotated = [...hops.slice(from), ...hops.slice(0, from)];
     const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(hopKey(hop)) ?? 0);
@@ -195,13 +200,13 @@ function dialWithFailover(dial: Dial, now: () => number): Dial {
   }
 
   return async (spec, options) => {
-    if (spec.others === undefined) return dial(spec, options);
+    if (spec.fallbackHops === undefined) return dial(spec, options);
     let lastError: DialError | null = null;
     for (const hop of orderHops(spec)) {
       try {
         const dialled = await dial({ ...spec, ...hop }, options);
         backOffUntilMs.delete(hopKey(hop));
-        return { ...dialled, hasOthers: true };
+        return { ...dialled, hasOtherServers: true };
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
         // A host that is only being avoided is not down.
@@ -248,7 +253,7 @@ export function createInternetDialler(
   const resolver: MxResolver = {
     resolveRecords: resolveWithSystemDns,
     blockLocalAddresses: true,
-    own: { names: gatewayNames(settings), addresses: () => [...ownAddresses(), ...virtualAddresses] },
+    ownHost: { names: gatewayNames(settings), addresses: () => [...listOwnAddresses(), ...virtualAddresses] },
     dns,
     policies,
     onNoHostAllowed: (domain, requirement, fault) =>

@@ -4,7 +4,7 @@
  * temporary failures.
  */
 import { isIP } from 'node:net';
-import { isUsable, type Source } from '#node/mail/smtp-client/dial-host.ts';
+import { isAllowedIpVersion, type SourceAddressOptions } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -44,7 +44,7 @@ export function createMxRecords(
   resolve: ResolveRecords,
   rules: RequirementSources,
   self?: OwnHost,
-  source: Source = {},
+  source: SourceAddressOptions = {},
 ): MxRecords {
   const { policy, dns } = rules;
   let hasFailed = false;
@@ -55,12 +55,12 @@ export function createMxRecords(
   const policyRequirement: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
 
   /** The other names that a host's certificate may have; null if the MX records are not DNSSEC-signed. */
-  let nextHop: readonly string[] | null = null;
+  let nextHopNames: readonly string[] | null = null;
 
   async function query(name: string, type: string): Promise<unknown[]> {
     if (dns === null) return resolve(name, type);
     const { records, isSecure, owner } = await dns(name, type as 'MX' | 'A' | 'AAAA');
-    if (type === 'MX') nextHop = isSecure ? [...new Set([normaliseHost(name), owner])] : null;
+    if (type === 'MX') nextHopNames = isSecure ? [...new Set([normaliseHost(name), owner])] : null;
     if (records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
     return [...records];
   }
@@ -85,7 +85,7 @@ export function createMxRecords(
   }
 
   /** RFC 5321 §5.1: hosts that are not preferred to this gateway would only send the message back. */
-  async function preferredToSelf(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
+  async function filterPreferredToSelf(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
     if (self === undefined) return records;
     const local = new Set(self.addresses());
     const isOwn = await Promise.all(
@@ -107,7 +107,7 @@ export function createMxRecords(
 
   async function usableAddresses(host: string, type: string): Promise<string[]> {
     const resolved = await resolveAddresses(host, type);
-    const filtered = resolved.filter((address) => isUsable(address, source));
+    const filtered = resolved.filter((address) => isAllowedIpVersion(address, source));
     hasExcluded ||= filtered.length < resolved.length;
     for (const address of filtered) usable.add(address);
     return filtered;
@@ -117,7 +117,7 @@ export function createMxRecords(
     let fault: Error | null = null;
     const found = await Promise.all(
       hosts.map(async (host) => {
-        const requirement = await resolveTlsRequirement(host, nextHop, rules).catch((error: Error) => {
+        const requirement = await resolveTlsRequirement(host, nextHopNames, rules).catch((error: Error) => {
           fault = error;
           hasFailed = true;
           return null;
@@ -136,8 +136,8 @@ export function createMxRecords(
     async resolveRecords(name, type) {
       if (type !== 'MX') return usableAddresses(name, type);
       const found = mostPreferred((await lookUp(name, type)) as MxRecord[]);
-      if (found.length === 0) await preferredToSelf([{ exchange: name }]);
-      const records = await preferredToSelf(found);
+      if (found.length === 0) await filterPreferredToSelf([{ exchange: name }]);
+      const records = await filterPreferredToSelf(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
       // Without MX records, the domain itself is the host.
       const allowedHosts = await filterAllowedHosts(records.length === 0 ? [name] : hosts);

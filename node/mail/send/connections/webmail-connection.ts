@@ -13,7 +13,7 @@ import {
   localResult,
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
-import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
+import type { DialedConnection } from '#node/mail/smtp-client/dial-host.ts';
 import { DELIVERY_BYTES_MAX, DELIVERY_PATH } from '#node/partners/webmail/protocol/delivery.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { OUTDATED_SERVER } from '#node/storage/queue/webmail-state.ts';
@@ -37,7 +37,7 @@ const REPLIES: Readonly<Record<number, string>> = {
 class UnreadableContentError extends Error {}
 
 export async function openWebmailConnection(
-  dialled: Dialled,
+  dialled: DialedConnection,
   tls: WebmailTls,
   settings: Pick<ConnectionSettings, 'idleTimeoutMs'>,
 ): Promise<Connection> {

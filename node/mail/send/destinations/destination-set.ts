@@ -5,7 +5,7 @@ import { type RetrySettings, retryDelayMs } from '../attempts/retry-schedule.ts'
 import { createDestination, type Destination, type DestinationPorts } from './destination.ts';
 
 const CONNECTIONS_MAX = 500; // The default limit is 1,024 file descriptors, shared between message files and sockets.
-const CONNECTIONS_FAIR = 2; // Per destination, once half of all connections are in use.
+const FAIR_SHARE_CONNECTIONS = 2; // Per destination, once half of all connections are in use.
 export const SUSPEND_MS_MAX = 300_000; // A recovered server is noticed within five minutes.
 
 /** The ports that all destinations share. */
@@ -35,7 +35,7 @@ export function createDestinationSet(
     let total = 0;
     for (const destination of destinations.values()) total += destination.open;
     if (total < CONNECTIONS_MAX / 2) return true;
-    return total < CONNECTIONS_MAX && open < CONNECTIONS_FAIR;
+    return total < CONNECTIONS_MAX && open < FAIR_SHARE_CONNECTIONS;
   }
 
   return {

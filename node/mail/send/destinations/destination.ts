@@ -41,10 +41,11 @@ export interface Job {
   /** Returns false to keep its place until the next `pump`. Must be cheap. */
   mayRun(): boolean;
   /**
-   * `again`: the connection ended before all recipients had a reply. `next`: deferred recipients are left for another
+   * `reconnect`: the connection ended before all recipients had a reply.
+   * `next-server`: deferred recipients are left for another
    * server; `run` or `onWithdrawn` must follow.
    */
-  run(slot: Slot): Promise<'done' | 'again' | 'next'>;
+  run(slot: Slot): Promise<'done' | 'reconnect' | 'next-server'>;
   /** Its previous attempt ended with a failed TLS handshake. */
   readonly failedHandshake: boolean;
   /** The destination is unreachable and suspended until `untilMs`. */
@@ -114,10 +115,10 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
     }
   }
 
-  /** `isCounted`: the rate limit has already admitted the next message. */
-  function mayStart(isCounted = false): boolean {
+  /** `hasRateToken`: the rate limit has already admitted the next message. */
+  function mayStart(hasRateToken = false): boolean {
     if (stopped || waiting.length === 0 || !ports.canSend()) return false;
-    return (isCounted || limits.canStart()) && firstRunnable() >= 0;
+    return (hasRateToken || limits.canStart()) && firstRunnable() >= 0;
   }
 
   /** Usually 0. Returns -1 if no job may run. */
@@ -154,15 +155,15 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   async function connectAndSend(): Promise<void> {
     // Under a rate limit, opening a connection uses up one message's slot, so none is opened for messages that must
     // wait.
-    const isCounted = limits.isRateLimited;
-    if (isCounted) limits.countMessage();
+    const hasRateToken = limits.isRateLimited;
+    if (hasRateToken) limits.countMessage();
     dialling += 1;
     const connected = await connect([], () => waiting.some((job) => job.failedHandshake));
     dialling -= 1;
     if (stopped) return;
     if (connected instanceof DialError) return onConnectFailed(connected.result);
     onConnected();
-    track(transmit(connected, true, isCounted));
+    track(transmit(connected, true, hasRateToken));
   }
 
   async function connect(
@@ -211,17 +212,17 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   async function transmit(
     connected: ConnectedServer,
     isNewConnection: boolean,
-    isCounted: boolean,
+    hasRateToken: boolean,
   ): Promise<void> {
     const { connection } = connected;
     for (let isFirst = true; ; isFirst = false) {
-      const needsRateToken = !(isFirst && isCounted);
+      const needsRateToken = !(isFirst && hasRateToken);
       const job = mayStart(!needsRateToken) ? nextJob() : undefined;
       if (job === undefined) break;
       if (needsRateToken) limits.countMessage();
       const result = await runJob(job, createSlot(connected, isNewConnection && isFirst, 1));
-      if (result === 'again') waiting.unshift(job);
-      if (result === 'next') {
+      if (result === 'reconnect') waiting.unshift(job);
+      if (result === 'next-server') {
         quit(connection);
         void tryOtherServers(job, connected.server);
       }
@@ -241,7 +242,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
 
   /** `serverCount` counts the servers tried for this message in this attempt, including this one. */
   function createSlot(
-    { connection, hasOthers }: ConnectedServer,
+    { connection, hasOtherServers }: ConnectedServer,
     isFresh: boolean,
     serverCount: number,
   ): Slot {
@@ -251,14 +252,14 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       onResults: limits.onResults,
       shouldTryNextServer(deferrals) {
         // All hosts in a route are worth trying.
-        const isShared =
-          !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
+        const isSameReplyLikely =
+          !spec.fallbackHops && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
         const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
         return (
-          hasOthers &&
+          hasOtherServers &&
           !spec.webmail &&
-          serverCount < (isShared || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
+          serverCount < (isSameReplyLikely || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
         );
       },
     };
@@ -271,7 +272,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   async function tryOtherServers(job: Job, firstServer: string): Promise<void> {
     const tried = [firstServer];
     ports.log.info({ destination: spec.key, server: firstServer }, 'deferred, trying the next server');
-    for (let end = 'next'; end !== 'done'; ) {
+    for (let end = 'next-server'; end !== 'done'; ) {
       redialling += 1;
       failingOver.add(job);
       const connected = await connect(tried, () => job.failedHandshake);
@@ -285,7 +286,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
         const run = runJob(job, createSlot(connected, true, tried.length + 1));
         track(run);
         end = await run;
-        if (end === 'next') tried.push(connected.server);
+        if (end === 'next-server') tried.push(connected.server);
       }
       if (!(connected instanceof DialError)) quit(connected.connection);
       if (stopped) return;

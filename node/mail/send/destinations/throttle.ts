@@ -38,7 +38,7 @@ export interface Throttle {
 /** `now` returns epoch milliseconds. */
 function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
   const ceiling = limits.connectionsMax ?? connectionsMax;
-  const gapMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
+  const configuredIntervalMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
   let limit = ceiling;
   let successes = 0;
   /** The interval imposed by throttling replies. */
@@ -46,7 +46,7 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
   let nextSendAtMs = 0;
   let cooldownUntilMs = -SLOWDOWN_TTL_MS;
 
-  const gap = (): number => Math.max(gapMs, penaltyMs);
+  const currentIntervalMs = (): number => Math.max(configuredIntervalMs, penaltyMs);
 
   function slowDown(): void {
     // Concurrent connections get the same reply, so react only once.
@@ -70,19 +70,19 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
       return limit;
     },
     get isRateLimited() {
-      return gap() > 0;
+      return currentIntervalMs() > 0;
     },
     get isIdle() {
       return now() >= Math.max(nextSendAtMs, cooldownUntilMs + SLOWDOWN_TTL_MS);
     },
     canStart() {
-      if (gap() === 0) return true;
+      if (currentIntervalMs() === 0) return true;
       // A clock that was set back must not stall delivery.
-      nextSendAtMs = Math.min(nextSendAtMs, now() + gap() + TICK_MS);
+      nextSendAtMs = Math.min(nextSendAtMs, now() + currentIntervalMs() + TICK_MS);
       return now() >= nextSendAtMs - TICK_MS;
     },
     countMessage() {
-      if (gap() > 0) nextSendAtMs = Math.max(nextSendAtMs, now()) + gap();
+      if (currentIntervalMs() > 0) nextSendAtMs = Math.max(nextSendAtMs, now()) + currentIntervalMs();
     },
     onResults(results) {
       if (results.some(isThrottling)) slowDown();

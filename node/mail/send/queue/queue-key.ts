@@ -9,10 +9,10 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE, WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 
@@ -25,8 +25,8 @@ export function openQueueKey(layout: Layout): OpenBox {
   mkdirSync(layout.queueReady, { recursive: true, mode: FOLDER_MODE });
   const path = join(layout.send, 'queue.key');
   if (!existsSync(path)) replaceFile(path, newBoxKey().privateKey, FILE_MODE, { sync: 'O_SYNC' });
-  const privateKey = boxPrivateKey(readFileSync(path));
-  const publicKey = rawPublicKey(privateKey);
+  const privateKey = importBoxPrivateKey(readFileSync(path));
+  const publicKey = exportRawPublicKey(privateKey);
   if (!existsSync(layout.queuePublicKey) || !readFileSync(layout.queuePublicKey).equals(publicKey)) {
     replaceFile(layout.queuePublicKey, publicKey, WORLD_READABLE_MODE, { sync: 'O_SYNC' });
   }

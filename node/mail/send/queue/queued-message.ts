@@ -98,13 +98,13 @@ function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan
 
   const facts: ContentFacts = {
     sizeBytes: octets.sizeBytes,
-    eightBit() {
+    hasEightBit() {
       if (eightBit === null) scanNext(octets.sizeBytes);
       return eightBit === true;
     },
-    eightBitHeader: () => !isAscii(readHeaderBytes(octets)),
+    hasEightBitHeader: () => !isAscii(readHeaderBytes(octets)),
     needsUtf8Header: () => !isAscii(toAsciiHeader(readHeaderBytes(octets))),
-    sevenBitForm() {
+    toSevenBit() {
       if (sevenBit === undefined) sevenBit = toSevenBitForm(octets);
       return sevenBit;
     },
@@ -124,13 +124,13 @@ function contentPieces(
   octets: Octets,
   facts: ContentFacts,
 ): Iterable<Uint8Array> {
-  const encoded = sevenBit ? facts.sevenBitForm()?.pieces() : undefined;
+  const encoded = sevenBit ? facts.toSevenBit()?.pieces() : undefined;
   if (encoded) return encoded;
   return asciiHeader ? withAsciiHeader(octets) : octets.chunks();
 }
 
 function contentSize({ asciiHeader, sevenBit }: ContentForm, octets: Octets, facts: ContentFacts): number {
-  const encoded = sevenBit ? facts.sevenBitForm() : null;
+  const encoded = sevenBit ? facts.toSevenBit() : null;
   if (encoded) return encoded.findings.sizeBytes;
   if (!asciiHeader) return octets.sizeBytes;
   const header = readHeaderBytes(octets);

@@ -39,6 +39,7 @@ export interface DeferredMessage {
   nextAtMs: number;
   readonly held: boolean;
   readonly heldUntilMs: number;
+  /** The key of the destination that was unreachable, if any. */
   readonly unreachable: string | null;
   /** When a delay notice or expiry is due, whether or not the destination is reachable. */
   readonly deadlineMs: number;
@@ -54,7 +55,7 @@ export interface StateJournal {
   /** Stores the state and resolves when it is durable. */
   put(state: QueuedState): Promise<void>;
   /** Records that the message has left or was removed. Its file may be deleted only once this resolves. */
-  gone(queueId: string): Promise<void>;
+  markFinished(queueId: string): Promise<void>;
   /** Allows these ids to be queued again. Resolves when that is durable. */
   forget(queueIds: readonly string[]): Promise<void>;
   readonly writable: boolean;
@@ -220,7 +221,7 @@ export async function openStateJournal(
       waiting.set(state.queueId, toDeferredMessage(state, line, computeDeadline));
       return append(line);
     },
-    gone(queueId) {
+    markFinished(queueId) {
       waiting.delete(queueId);
       finishedIds.add(queueId);
       return append(JSON.stringify({ gone: queueId }));

@@ -34,8 +34,8 @@ import {
 const ANCHORS_MAX = 1000;
 const CHAIN_MAX = 20;
 
-/** `right`: the certificate matches. `learned`: a CA certificate has just been learned, so connect again. */
-export type DaneVerdict = 'right' | 'learned' | { readonly code: string; readonly text: string };
+/** `learned`: a CA certificate has just been learned, so connect again. */
+export type DaneVerdict = 'match' | 'learned' | { readonly code: string; readonly text: string };
 
 export interface DaneCheck {
   readonly options: ConnectionOptions;
@@ -78,8 +78,8 @@ export function createDaneChecks(): DaneChecks {
       verify(socket) {
         const [leaf, ...issuers] = peerChain(socket);
         if (leaf && usable.some((record) => record.usage === DANE_EE && matchesTlsa(record, leaf)))
-          return 'right';
-        if (ca.length > 0 && socket.authorized) return 'right';
+          return 'match';
+        if (ca.length > 0 && socket.authorized) return 'match';
         if (learnAnchors(caRecords, issuers)) return 'learned';
         const code = ca.length > 0 ? String(socket.authorizationError) : TLSA_MISMATCH;
         return { code, text: 'the server certificate does not match the TLSA records' };

@@ -19,19 +19,19 @@ type TlsaAnswer = Pick<Tlsa, 'usage' | 'selector'> & { matchingType: number; cer
 
 const TLSA_MAX = 50; // Far more than any key rollover needs.
 
-/** `nextHop` is the recipient domain and its CNAME target. Returns null if the server has no secure TLSA records. */
+/** `nextHopNames` is the recipient domain and its CNAME target. Returns null if the server has no secure TLSA records. */
 async function findTlsa(
   dns: SecureDns,
   host: string,
   port: number,
-  nextHop: readonly string[],
+  nextHopNames: readonly string[],
 ): Promise<DaneRequirement | null> {
   if (isIP(host) !== 0) return null;
   for (const base of await findTlsaBases(dns, host)) {
     const { records, isSecure } = await dns(`_${port}._tcp.${base}`, 'TLSA');
     if (!isSecure || records.length === 0) continue;
     const tlsaRecords = records.slice(0, TLSA_MAX).map(toTlsa);
-    const names = [...new Set([base, ...nextHop])];
+    const names = [...new Set([base, ...nextHopNames])];
     return {
       kind: 'dane',
       records: tlsaRecords,
@@ -68,16 +68,16 @@ export interface RequirementSources {
 }
 
 /**
- * The recipient domain's TLS requirement for one of its mail servers; null if that server must not be used. `nextHop`
+ * The recipient domain's TLS requirement for one of its mail servers; null if that server must not be used. `nextHopNames`
  * is the domain and its CNAME target, or null if the MX records are unsigned. Rejects with `DnsError` if a lookup
  * fails.
  */
 export async function resolveTlsRequirement(
   host: string,
-  nextHop: readonly string[] | null,
+  nextHopNames: readonly string[] | null,
   { port, policy, dns, ignoresDane }: RequirementSources,
 ): Promise<TlsRequirement | null> {
-  const dane = dns && nextHop && !ignoresDane ? await findTlsa(dns, host, port, nextHop) : null;
+  const dane = dns && nextHopNames && !ignoresDane ? await findTlsa(dns, host, port, nextHopNames) : null;
   // DANE overrides MTA-STS (RFC 8461 §2), unless its records cannot authenticate the server and the policy can.
   if (dane !== null && (dane.usable.length > 0 || policy?.mode !== 'enforce')) return dane;
   if (policy === null) return NO_REQUIREMENT;

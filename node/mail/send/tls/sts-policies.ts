@@ -52,19 +52,19 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
   const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
   const needsRefresh = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
-    now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its max_age.
+    now() - fetchedAtMs >= Math.min(RENEW_MS, (maxAgeS * 1000) / 2);
 
   async function resolvePolicy(domain: string): Promise<StoredPolicy | null> {
     const cached = cache.getValid(domain);
     if (cached) cache.markUsed(domain);
-    const id = await announcedId(domain);
+    const id = await lookUpPolicyId(domain);
     if (id === null) return cached;
     if (cached?.id !== id) return (await fetchPolicy(domain, id)) ?? cached;
     if (needsRefresh(cached)) void fetchPolicy(domain, id);
     return cached;
   }
 
-  const announcedId = (domain: string): Promise<string | null> =>
+  const lookUpPolicyId = (domain: string): Promise<string | null> =>
     ports.txt(`_mta-sts.${domain}`).then(parseStsId, () => null);
 
   /** Returns null on failure or during the backoff, leaving any cached policy in place. */
@@ -104,7 +104,7 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
       for (const [domain, policy] of cache.all()) {
         if (!needsRefresh(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS)
           continue;
-        const id = await announcedId(domain);
+        const id = await lookUpPolicyId(domain);
         if (id !== null) await fetchPolicy(domain, id);
       }
     },

@@ -21,7 +21,7 @@ import {
   listResultDays,
   type PolicyResults,
   readTlsResults,
-  type TlsFaultRow,
+  type TlsFailureRow,
   tlsResultsFile,
   tlsResultsFolder,
 } from '#node/storage/queue/tls-results.ts';
@@ -56,7 +56,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   let day = formatUtcDay(now());
   let results = new Map(Object.entries(readTlsResults(layout, day)));
   let isChanged = false;
-  const writing = new Lock();
+  const writeLock = new Lock();
   const clock = createRetentionClock(join(tlsResultsFolder(layout), 'retention-clock.json'));
 
   async function write(): Promise<void> {
@@ -72,7 +72,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     }
   }
 
-  const save = (): Promise<void> => writing.run(write);
+  const save = (): Promise<void> => writeLock.run(write);
 
   /** Saves the counts, and completes the previous day's file before starting a new day. */
   async function rotate(): Promise<void> {
@@ -84,10 +84,10 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     results = new Map(Object.entries(readTlsResults(layout, day)));
   }
 
-  function expire(): void {
+  function deleteExpired(): void {
     const days = listResultDays(layout);
     const nowMs = now();
-    if (days.length === 0 || !clock.accepts(nowMs)) return;
+    if (days.length === 0 || !clock.allowsDeletion(nowMs)) return;
     const oldest = formatUtcDay(nowMs - RETENTION_DAYS * DAY_MS);
     for (const storedDay of days) if (storedDay < oldest) rmSync(tlsResultsFile(layout, storedDay));
   }
@@ -108,9 +108,9 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     return created;
   }
 
-  function recordFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
+  function recordFault(policy: PolicyResults, fault: Omit<TlsFailureRow, 'sessions'>): void {
     const { type, code, host, address, from = '' } = fault;
-    const isSame = (row: TlsFaultRow): boolean =>
+    const isSame = (row: TlsFailureRow): boolean =>
       row.type === type && row.code === code && row.host === host && row.address === address;
     const existing = policy.faults.find(isSame);
     if (existing) existing.sessions += 1;
@@ -120,7 +120,12 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
 
   const jobs = startJobs(log, [
     { name: 'save TLS statistics', intervalMs: WRITE_INTERVAL_MS, run: rotate },
-    { name: 'delete expired TLS statistics', intervalMs: WRITE_INTERVAL_MS, runAtStart: true, run: expire },
+    {
+      name: 'delete expired TLS statistics',
+      intervalMs: WRITE_INTERVAL_MS,
+      runAtStart: true,
+      run: deleteExpired,
+    },
   ]);
   return {
     record({ domain, requirement, fault, ...endpoint }) {

@@ -23,7 +23,7 @@ export interface FollowServerPorts {
   readonly submissions: SubmissionsFolder;
   readonly dial: DialServer;
   readonly onResponse: (response: PollResponse) => void;
-  readonly onError: (fault: ServerError) => void;
+  readonly onError: (error: ServerError) => void;
   readonly log: Log;
 }
 
@@ -31,7 +31,7 @@ export interface FollowedServer {
   readonly client: ServerClient;
   /** Sends changed settings to the server. */
   update(shared: SharedState): void;
-  /** Call when `protect` has finished with this item. */
+  /** Call when the `protect` process has finished with this item. */
   onItemFinished(name: string): void;
   stop(): Promise<void>;
 }
@@ -105,8 +105,8 @@ export function followServer(
     acknowledged.add(name);
   }
 
-  async function fetchItems({ posts: listed }: PollResponse): Promise<void> {
-    for (const { name } of listed) {
+  async function fetchItems(response: PollResponse): Promise<void> {
+    for (const { name } of response.posts) {
       if (stopped) return;
       await fetchItem(name).catch((error: Error) => {
         if (error instanceof ServerError && error.kind !== 'other') throw error;
@@ -156,7 +156,7 @@ export function followServer(
   }
 
   const running = run();
-  const inBackground = (task: () => Promise<void>): void => {
+  const runInBackground = (task: () => Promise<void>): void => {
     task()
       .catch(() => sleep(RETRY_MIN_MS).then(task))
       .catch(() => {}); // The next poll fails too, and reports the error.
@@ -165,9 +165,9 @@ export function followServer(
     client,
     update(next) {
       shared = next;
-      if (serverState !== null) inBackground(register);
+      if (serverState !== null) runInBackground(register);
     },
-    onItemFinished: (name) => inBackground(() => fetchItem(name)),
+    onItemFinished: (name) => runInBackground(() => fetchItem(name)),
     async stop() {
       stopped = true;
       wake();

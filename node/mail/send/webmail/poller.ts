@@ -2,7 +2,7 @@
  * Polls each webmail server: fetches what external users have submitted, replicates mailboxes between the servers, and
  * publishes their status to `web`.
  *
- * An item stays on its server until it has gone from `waits` to `taken` on this gateway, so a crash can repeat a step
+ * An item stays on its server until this gateway has imported it, so a crash can repeat a step
  * but loses nothing.
  */
 
@@ -47,9 +47,9 @@ export interface WebmailPoller {
 }
 
 interface Server {
-  readonly followed: FollowedServer;
+  readonly follower: FollowedServer;
   /** The items in its last response; null while it is unreachable. */
-  listed: ReadonlySet<string> | null;
+  listedItems: ReadonlySet<string> | null;
 }
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
@@ -60,16 +60,16 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;
   let needsUpgrade = false;
-  let written = readTextIfExists(layout.webmailState) ?? '';
-  const replicator = createReplicator({ gateway, now, onChange: () => write(), log });
+  let lastWrittenText = readTextIfExists(layout.webmailState) ?? '';
+  const replicator = createReplicator({ gateway, now, onChange: () => writeState(), log });
   const stopping = new Set<Promise<void>>();
 
-  function write(): void {
+  function writeState(): void {
     const rows = [...states.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
     const state: WebmailState = {
       ...NO_WEBMAIL,
       servers: rows.map((row) => {
-        const hasAllOf = replicator.hasAllOf(row.name);
+        const hasAllOf = replicator.listSyncedSources(row.name);
         return {
           ...row,
           behindSinceMs: replicator.behindSinceMs(row.name),
@@ -80,18 +80,18 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       refusedPosts,
     };
     const text = JSON.stringify(state);
-    if (text === written || (written === '' && rows.length === 0)) return;
+    if (text === lastWrittenText || (lastWrittenText === '' && rows.length === 0)) return;
     replaceFile(layout.webmailState, text, FILE_MODE);
-    written = text;
+    lastWrittenText = text;
   }
 
   function onResponse(server: Server, response: PollResponse): void {
-    const { client } = server.followed;
+    const { client } = server.follower;
     const { name } = client.route;
     requests.onPoll(client, response);
-    const hasRecovered = server.listed === null;
+    const hasRecovered = server.listedItems === null;
     const previous = states.get(name);
-    server.listed = new Set(response.posts.map((submission) => submission.name));
+    server.listedItems = new Set(response.posts.map((submission) => submission.name));
     const { freeBytes, freeBytesMin } = response.counts;
     const problem = detectProblem(response);
     const isOngoing = problem && previous?.problem?.kind === problem.kind;
@@ -107,24 +107,24 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       },
     });
     const allServers = [...servers.values()];
-    if (allServers.every(({ listed }) => listed !== null))
+    if (allServers.every(({ listedItems }) => listedItems !== null))
       refusedPosts = submissions.prune(
-        (submission) => allServers.some(({ listed }) => listed?.has(submission)),
+        (submission) => allServers.some(({ listedItems }) => listedItems?.has(submission)),
         now(),
       );
-    replicator.onResults(client, response);
-    write();
+    replicator.onPoll(client, response);
+    writeState();
     if (hasRecovered) onReachable(name);
   }
 
   function onError(server: Server, { kind, message }: ServerError): void {
-    const { name } = server.followed.client.route;
+    const { name } = server.follower.client.route;
     const previous = states.get(name);
     const isNew = previous?.problem?.kind !== kind;
     if (isNew) log.warn({ server: name, error: message }, 'webmail server');
     const sinceMs = isNew ? now() : (previous?.problem?.sinceMs ?? now());
     // A healthy server's polls are not written to the file, so it was last seen just now.
-    const seenAtMs = server.listed === null ? (previous?.seenAtMs ?? null) : now();
+    const seenAtMs = server.listedItems === null ? (previous?.seenAtMs ?? null) : now();
     const problem = { kind, text: message, sinceMs };
     states.set(name, {
       name,
@@ -133,28 +133,28 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       counts: previous?.counts ?? null,
       features: previous?.features,
     });
-    server.listed = null;
+    server.listedItems = null;
     replicator.markOffline(name);
-    write();
+    writeState();
   }
 
   function follow(route: WebmailRoute, file: WebmailFile): void {
     const server: Server = {
-      listed: null,
-      followed: followServer(route, file, {
+      listedItems: null,
+      follower: followServer(route, file, {
         gateway,
         submissions,
         dial,
         log,
         onResponse: (response) => onResponse(server, response),
-        onError: (fault) => onError(server, fault),
+        onError: (error) => onError(server, error),
       }),
     };
     servers.set(route.name, server);
   }
 
   function removeServer(name: string): void {
-    const stopped = servers.get(name)?.followed.stop() ?? Promise.resolve();
+    const stopped = servers.get(name)?.follower.stop() ?? Promise.resolve();
     servers.delete(name);
     states.delete(name);
     replicator.markOffline(name);
@@ -166,7 +166,8 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     requests.onFile(file);
     const name = parseFinishedName(file);
     if (name === null || submissions.getState(name) === 'absent') return;
-    for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.onItemFinished(name);
+    for (const { listedItems, follower } of servers.values())
+      if (listedItems?.has(name)) follower.onItemFinished(name);
   }
 
   const watcher = await watchFolder(layout.webmailSubmissions, onFile, log);
@@ -175,20 +176,20 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     update(file) {
       needsUpgrade = file?.needsUpgrade ?? false;
       const routes = new Map((file?.servers ?? []).map((route) => [route.name, route]));
-      for (const [name, { followed }] of servers)
-        if (JSON.stringify(routes.get(name)) !== JSON.stringify(followed.client.route)) removeServer(name);
+      for (const [name, { follower }] of servers)
+        if (JSON.stringify(routes.get(name)) !== JSON.stringify(follower.client.route)) removeServer(name);
       for (const route of routes.values()) {
         const existing = servers.get(route.name);
-        if (existing) existing.followed.update(file as WebmailFile);
+        if (existing) existing.follower.update(file as WebmailFile);
         else follow(route, file as WebmailFile);
       }
-      write();
+      writeState();
     },
     async stop() {
       watcher.stop();
       await Promise.all([
         replicator.stop(),
-        ...[...servers.values()].map(({ followed }) => followed.stop()),
+        ...[...servers.values()].map(({ follower }) => follower.stop()),
         ...stopping,
       ]);
       await submissions.close();

@@ -32,6 +32,7 @@ export function createRequestRelay(folder: string, log: Log): RequestRelay {
 
   return {
     onPoll(client, { requests = [] }) {
+      // `box` is the encrypted payload.
       for (const { id, box } of requests) {
         if (clients.size >= PENDING_MAX || clients.has(id)) continue;
         clients.set(id, client);

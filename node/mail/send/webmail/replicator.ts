@@ -13,12 +13,12 @@ const SLOW_REPLICATION_MS = 10_000; // A replication that takes longer is shown 
 
 export interface Replicator {
   /** Records a server's latest poll response. */
-  onResults(client: ServerClient, response: PollResponse): void;
+  onPoll(client: ServerClient, response: PollResponse): void;
   /** Call when a server is unreachable or removed. */
   markOffline(name: string): void;
   behindSinceMs(name: string): number | null;
   /** The responding servers whose every change this one is known to have. */
-  hasAllOf(name: string): string[];
+  listSyncedSources(name: string): string[];
   stop(): Promise<void>;
 }
 
@@ -41,7 +41,7 @@ export function createReplicator(ports: {
   const failureCursors = new Map<string, string>();
   /** For each pair, how far the target is known to have the source's changes, whichever gateway copied them. */
   const confirmed = new Map<string, { readonly store: string; readonly last: number }>();
-  const behind = new Map<string, number>();
+  const behindSince = new Map<string, number>();
   let timer: NodeJS.Timeout | undefined;
   let running: Promise<void> = Promise.resolve();
   let isWaiting = false;
@@ -62,30 +62,30 @@ export function createReplicator(ports: {
     );
 
   function markBehind(name: string): void {
-    if (behind.has(name)) return;
-    behind.set(name, now());
+    if (behindSince.has(name)) return;
+    behindSince.set(name, now());
     onChange();
   }
 
   async function copy(from: OnlineServer, to: OnlineServer): Promise<void> {
     const { name } = to.client.route;
-    const slow = setTimeout(markBehind, SLOW_REPLICATION_MS, name);
+    const slowTimer = setTimeout(markBehind, SLOW_REPLICATION_MS, name);
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
       const { hasLease, isComplete, last } = await copyMailboxes(from.client, to.client, gateway);
       if (hasLease) replicatedUpTo.set(pairKey(from, to), `${from.response.store} ${last}`);
       if (isComplete) confirmed.set(pairKey(from, to), { store: from.response.store, last });
-      behind.delete(name);
+      behindSince.delete(name);
       onChange();
       if (hasLease) await copyFailures(from, to);
     } catch (error) {
       const { message } = error as Error;
-      if (!behind.has(name))
+      if (!behindSince.has(name))
         log.warn({ from: from.client.route.name, to: name, error: message }, 'cannot replicate mailboxes');
       markBehind(name);
       throw error;
     } finally {
-      clearTimeout(slow);
+      clearTimeout(slowTimer);
     }
   }
 
@@ -127,16 +127,18 @@ export function createReplicator(ports: {
   }
 
   return {
-    onResults(client, response) {
+    onPoll(client, response) {
       const hasRecovered = !online.has(client.route.name);
       online.set(client.route.name, { client, response });
       if (hasRecovered && timer)
         resume(); // The pause may have been caused by this server.
       else schedule();
     },
-    markOffline: (name) => void online.delete(name),
-    behindSinceMs: (name) => behind.get(name) ?? null,
-    hasAllOf(name) {
+    markOffline(name) {
+      online.delete(name);
+    },
+    behindSinceMs: (name) => behindSince.get(name) ?? null,
+    listSyncedSources(name) {
       const to = online.get(name);
       if (!to || to.response.lost > 0) return [];
       return [...online]
@@ -173,7 +175,7 @@ interface CopyResult {
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopyResult> {
   const acquireLease = () => from.acquireLease({ body: { holder } });
   const { granted, store, last } = await acquireLease();
-  let { number } = await to.getSeen({ params: { store } });
+  let { number } = await to.getReplicationCursor({ params: { store } });
   while (number < last) {
     const { changes } = await from.changes({ query: { after: String(number) } });
     const newest = changes.at(-1);
@@ -182,7 +184,7 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
     const rows = changes.map(({ key, row }) => ({ key, row }));
     await copyRows(from, to, rows);
     number = newest.number;
-    await to.putSeen({ params: { store }, body: { number } });
+    await to.putReplicationCursor({ params: { store }, body: { number } });
     await acquireLease(); // Renews the lease.
   }
   return { hasLease: granted, isComplete: true, last };
@@ -193,6 +195,7 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
  * result. Rejects with `ServerError`.
  */
 async function copyFailedSignIns(from: ServerClient, to: ServerClient, cursor: string): Promise<string> {
+  // `right` records the successful sign-ins.
   const { mark: next, failures, right } = await from.failedSignIns({ query: { after: cursor } });
   if (failures.length > 0 || Object.keys(right).length > 0)
     await to.mergeFailedSignIns({ body: { failures, right } });
@@ -201,7 +204,7 @@ async function copyFailedSignIns(from: ServerClient, to: ServerClient, cursor: s
 
 /** Restores content that is missing from the disk of `to`. */
 async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
-  const { rows } = await to.lostRows();
+  const { rows } = await to.listLostRows();
   await copyContents(from, to, rows);
 }
 

@@ -1,5 +1,5 @@
 /**
- * An HTTP client for one webmail server, with keep-alive connections. An idle gateway has one.
+ * An HTTP client for one webmail server, with keep-alive connections. An idle gateway keeps one open.
  *
  * Rejects with `ServerError`, whose `kind` tells an operator what to do. Responses are untrusted and only validated for
  * shape.
@@ -21,7 +21,7 @@ const RESPONSE_TIMEOUT_MS = 40_000; // An idle timeout. A long poll takes 25 s.
 /** The errors on a keep-alive connection that the server has closed. */
 const STALE_SOCKET_CODES = new Set(['ECONNRESET', 'EPIPE']);
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
-const FAULT_CHARS_MAX = 200;
+const ERROR_TEXT_CHARS_MAX = 200;
 
 /** Connects to one of the host's addresses that is not in `avoid`. Rejects if there is none. */
 export type DialServer = (
@@ -109,7 +109,7 @@ export function createServerClient(route: WebmailRoute, dial: DialServer): Serve
     const response = await send(method, path, content);
     const { statusCode = 0 } = response;
     if (statusCode === 200 || statusCode === 204) return response;
-    const text = (await readBodyText(response)).trim().slice(0, FAULT_CHARS_MAX);
+    const text = (await readBodyText(response)).trim().slice(0, ERROR_TEXT_CHARS_MAX);
     throw new ServerError(
       PROBLEM_BY_STATUS[statusCode] ?? 'other',
       text || `HTTP status ${statusCode}`,
@@ -120,9 +120,12 @@ export function createServerClient(route: WebmailRoute, dial: DialServer): Serve
   async function call(name: keyof LinkPort, linkRequest: LinkRequest | null): Promise<unknown> {
     const { method, path, response } = LINK_ROUTES[name];
     const { body, content = null, ...address } = linkRequest ?? {};
-    const sent = body ? Buffer.from(JSON.stringify(body)) : content;
-    const result = await sendOrThrow(method, requestTarget(path, address), sent);
-    if (response === 'empty') return void result.resume();
+    const payload = body ? Buffer.from(JSON.stringify(body)) : content;
+    const result = await sendOrThrow(method, requestTarget(path, address), payload);
+    if (response === 'empty') {
+      result.resume();
+      return undefined;
+    }
     if (response === 'content')
       return { octets: result, sizeBytes: Number(result.headers['content-length'] ?? 0) };
     const text = await readBodyText(result);
@@ -151,33 +154,33 @@ function requestTarget(pattern: string, { params = {}, query }: LinkRequest): st
 /** Connects to the first address at which the expected server answers. */
 async function connectPinned(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
   const avoid: string[] = [];
-  let fault: ServerError | null = null;
+  let lastError: ServerError | null = null;
   for (;;) {
     const options = { connectTimeoutMs: CONNECT_TIMEOUT_MS, avoid };
     const { socket, server } = await dial(route.host, route.port, options).catch((error: Error) => {
-      throw fault ?? new ServerError('away', error.message);
+      throw lastError ?? new ServerError('away', error.message);
     });
     try {
       return await upgradeToPinnedTls(socket, route, CONNECT_TIMEOUT_MS);
     } catch (error) {
       const kind = error instanceof WrongServerError ? 'another' : 'away';
-      fault = new ServerError(kind, (error as Error).message);
+      lastError = new ServerError(kind, (error as Error).message);
       avoid.push(server);
     }
   }
 }
 
 async function readBodyText(response: IncomingMessage): Promise<string> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const piece of response as AsyncIterable<Buffer>) {
-      bytes += piece.length;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
       if (bytes > JSON_BYTES_MAX) throw new ServerError('other', 'the response is too long');
-      pieces.push(piece);
+      chunks.push(chunk);
     }
   } catch (error) {
     throw error instanceof ServerError ? error : new ServerError('away', (error as Error).message);
   }
-  return Buffer.concat(pieces).toString('utf8');
+  return Buffer.concat(chunks).toString('utf8');
 }

@@ -22,7 +22,7 @@ const FINISHED_FILE = /^(.+)\.sgf\.(taken|refused|unknown)$/;
 const REJECTED_RETENTION_MS = 30 * DAY_MS;
 const IMPORTED_RETENTION_MS = 60_000; // A server's latest response may be out of date.
 
-export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused' | 'unknown';
+export type SubmissionState = 'absent' | 'pending' | 'taken' | 'refused' | 'unknown';
 
 export interface SubmissionsFolder {
   getState(name: string): SubmissionState;
@@ -44,7 +44,7 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const file of readdirSync(folder))
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
-  const sync = await FolderSync.open(folder);
+  const folderSync = await FolderSync.open(folder);
   const itemPath = (name: string, state = ''): string => join(folder, `${name}${SUFFIX}${state}`);
   const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
   function finishReturn(name: string, isAccepted: boolean): void {
@@ -58,13 +58,13 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
       if (exists(itemPath(name, '.taken'))) return 'taken';
       if (exists(itemPath(name, '.refused'))) return 'refused';
       if (exists(itemPath(name, '.unknown'))) return 'unknown';
-      return exists(itemPath(name)) ? 'waits' : 'absent';
+      return exists(itemPath(name)) ? 'pending' : 'absent';
     },
     async save(name, octets) {
       const tempPath = itemPath(name, '.tmp');
       const file = await open(tempPath, 'w', FILE_MODE);
       try {
-        for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
+        for await (const chunk of octets as AsyncIterable<Buffer>) await file.writeFile(chunk);
         await syncOpenFile(file.fd, tempPath, 'fdatasync');
       } catch (error) {
         rmSync(tempPath, { force: true });
@@ -73,11 +73,11 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
         await file.close();
       }
       renameSync(tempPath, itemPath(name));
-      await sync.sync();
+      await folderSync.sync();
     },
     remove: (name) => rmSync(itemPath(name, '.taken'), { force: true }),
     prune(isListed, nowMs) {
-      let refused = 0;
+      let rejectedCount = 0;
       for (const file of readdirSync(folder)) {
         const [, name = '', state] = FINISHED_FILE.exec(file) ?? [];
         if (state === undefined) continue;
@@ -93,10 +93,10 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
             ? !isListed(name) && ageMs > IMPORTED_RETENTION_MS
             : ageMs > REJECTED_RETENTION_MS;
         if (isExpired) rmSync(path, { force: true });
-        else if (state === 'refused') refused += 1;
+        else if (state === 'refused') rejectedCount += 1;
       }
-      return refused;
+      return rejectedCount;
     },
-    close: () => sync.close(),
+    close: () => folderSync.close(),
   };
 }

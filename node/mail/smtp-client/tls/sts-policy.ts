@@ -7,7 +7,7 @@ export interface StsPolicy {
   readonly mx: readonly string[];
 }
 
-const MAX_AGE_S_MAX = 31_557_600; // RFC 8461 §3.2: about a year.
+const MAX_AGE_LIMIT_S = 31_557_600; // RFC 8461 §3.2: about a year.
 
 /** The id in the TXT records of `_mta-sts.<domain>` (§3.1); null if the domain has no policy. */
 export function parseStsId(records: readonly (readonly string[])[]): string | null {
@@ -31,7 +31,7 @@ export function parseStsPolicy(text: string): StsPolicy | null {
   if (fields.get('version') !== 'STSv1' || !/^\d{1,10}$/.test(maxAge)) return null;
   if (mode !== 'enforce' && mode !== 'testing' && mode !== 'none') return null;
   if (mode !== 'none' && mx.length === 0) return null;
-  return { mode, maxAgeS: Math.min(Number(maxAge), MAX_AGE_S_MAX), mx };
+  return { mode, maxAgeS: Math.min(Number(maxAge), MAX_AGE_LIMIT_S), mx };
 }
 
 /** Whether the policy allows this MX host (§4.1). */

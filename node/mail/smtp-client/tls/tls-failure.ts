@@ -10,7 +10,7 @@ export const TLSA_MISMATCH = 'TLSA_MISMATCH';
 export const TLSA_UNUSABLE = 'TLSA_UNUSABLE';
 export const NO_STARTTLS = 'NO_STARTTLS';
 
-const TYPES: Readonly<Record<string, string>> = {
+const REPORT_TYPE_BY_CODE: Readonly<Record<string, string>> = {
   [NO_STARTTLS]: 'starttls-not-supported',
   [NO_TLSA]: 'dnssec-invalid',
   [NOT_IN_POLICY]: 'certificate-host-mismatch',
@@ -30,5 +30,7 @@ const TYPES: Readonly<Record<string, string>> = {
 
 /** `code` comes from OpenSSL, Node or this file. */
 export function toTlsReportType(code: string): string {
-  return TYPES[code] ?? (/^UNABLE_TO_/.test(code) ? 'certificate-not-trusted' : 'validation-failure');
+  return (
+    REPORT_TYPE_BY_CODE[code] ?? (/^UNABLE_TO_/.test(code) ? 'certificate-not-trusted' : 'validation-failure')
+  );
 }

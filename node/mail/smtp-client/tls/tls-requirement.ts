@@ -69,15 +69,15 @@ export function getPeerAuthentication(
   return level === 'verified' ? 'certificate' : null;
 }
 
-const ACCEPTED: Readonly<Record<VerifiedTlsLevel, readonly (PeerAuthentication | null)[]>> = {
+const ACCEPTED_AUTHENTICATIONS: Readonly<Record<VerifiedTlsLevel, readonly (PeerAuthentication | null)[]>> = {
   dane: ['dane'],
   'mta-sts': ['dane', 'mta-sts'],
   listed: ['dane', 'mta-sts', 'certificate'],
 };
 
 /** Whether a server that is authenticated in this way may receive a message that is bound to the level. */
-export const meetsLevel = (proof: PeerAuthentication | null, level: VerifiedTlsLevel): boolean =>
-  ACCEPTED[level].includes(proof);
+export const meetsLevel = (authentication: PeerAuthentication | null, level: VerifiedTlsLevel): boolean =>
+  ACCEPTED_AUTHENTICATIONS[level].includes(authentication);
 
 export type TlsLevel = Settings['send']['routes'][number]['tls'];
 

@@ -17,7 +17,7 @@ import type {
   PublishedUser,
 } from '#node/partners/key-server/lookup/port.ts';
 import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { formatKeyDocument } from '#node/pki/discovery/locations.ts';
 import { toOwnCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -26,6 +26,7 @@ import type { EnrolledUser } from '#projections/users.ts';
 import { toPublishedKey } from './key-excerpt.ts';
 import { createPublishedCas } from './published-authorities.ts';
 
+const KEY_ID_HEX_DIGITS = 16;
 /** The number of items to index before yielding to the event loop. */
 const BATCH_SIZE = 500; // A few milliseconds.
 
@@ -44,7 +45,7 @@ function createIncrementalIndex<T>(
   const seen = new Set<unknown>();
   const index = new Map<string, T[]>();
   let indexedPosition = -1n;
-  const updating = new Lock();
+  const updateLock = new Lock();
 
   async function updateIndex(position: bigint): Promise<void> {
     if (position === indexedPosition) return;
@@ -66,14 +67,14 @@ function createIncrementalIndex<T>(
 
   return async (id, position) => {
     // A failure rejects only the call that caused it; the item is not indexed again.
-    await updating.run(() => updateIndex(position));
+    await updateLock.run(() => updateIndex(position));
     return index.get(id) ?? [];
   };
 }
 
 export function createPublicKeysBackend(models: ReadModels, nowMs: () => number): PublicKeysPort {
   const findByWebKeyName = createIncrementalIndex(
-    () => models.users.people(),
+    () => models.users.listEnrolledUsers(),
     ({ address }) => address,
     ({ address }) => [webKeyName(address)],
   );
@@ -92,19 +93,19 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
     return { address: user.address, name: user.name, certificates, openPgp };
   };
 
-  const authorities = createPublishedCas(models, nowMs);
+  const getPublishedCas = createPublishedCas(models, nowMs);
 
   return {
-    async ofAddress({ address }) {
+    async findByAddress({ address }) {
       const parsed = parseMailbox(address);
       return parsed.ok ? findByAddress(parsed.address.text) : null;
     },
-    async ofWebKeyName({ domain, name }) {
+    async findByWebKeyName({ domain, name }) {
       const found = await findByWebKeyName(`${name}@${canonicalDomain(domain)}`, models.position);
       return found.map(({ address }) => findByAddress(address)).find((user) => user !== null) ?? null;
     },
-    async ofKey({ id }) {
-      const isFingerprint = id.length > 16;
+    async findByKeyId({ id }) {
+      const isFingerprint = id.length > KEY_ID_HEX_DIGITS;
       const found = await findByKeyId(isFingerprint ? fingerprintToKeyId(id) : id, models.position);
       // Reread each record, since it may have changed after it was indexed.
       const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
@@ -128,9 +129,9 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
       const published = domains.find((domain) => isPublished(models, `@${domain}`));
       return published === undefined ? null : getDomainBranding(models, published, language);
     },
-    async authorities({ known }) {
-      const current = authorities();
-      return current.revision === known ? null : current;
+    async authorities({ knownRevision }) {
+      const current = getPublishedCas();
+      return current.revision === knownRevision ? null : current;
     },
   };
 }
@@ -151,7 +152,7 @@ function findPublishedUser(models: ReadModels, address: string): EnrolledUser | 
 }
 
 function currentCertificates(models: ReadModels, address: string, atMs: number): PublishedCertificate[] {
-  const credentials = currentSmimeKeys(models, address, atMs, 0);
+  const credentials = selectCurrentSmimeKeys(models, address, atMs, 0);
   if (credentials === null) return [];
   const { encryption, signature } = credentials;
   const selected = encryption.certificate === signature.certificate ? [signature] : [encryption, signature];

@@ -34,21 +34,21 @@ function toPublishedCa(models: ReadModels, authority: ActiveAuthority, atMs: num
     mediaType: 'application/pkix-cert', // RFC 2585 §4.1
     bytes,
     modifiedMs: 0,
-    untilMs: notAfter,
+    expiresAtMs: notAfter,
   };
-  const list = crl && {
+  const crlPublication = crl && {
     paths: [`${basePath}.crl`, urlPath(crlUrl)],
     mediaType: 'application/pkix-crl', // RFC 2585 §4.2
     bytes: latestCrl(authority) ?? new Uint8Array(),
     modifiedMs: crl.thisUpdate,
-    untilMs: crl.nextUpdate,
+    expiresAtMs: crl.nextUpdate,
   };
   const isValid = notAfter > atMs && models.certificates.get(sha256)?.status !== 'revoked';
   return {
     name: attributeValues(subject, OID.commonName)[0] ?? formatDn(subject),
     isAnchor: purpose === undefined && isValid,
     certificate,
-    list,
+    crl: crlPublication,
   };
 }
 

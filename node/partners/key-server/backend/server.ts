@@ -11,13 +11,13 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const domain = z.string().max(253);
 
 const REQUESTS: RequestSchemas<LookupPort> = {
-  ofAddress: z.strictObject({ address: z.string().max(320) }),
-  ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
-  ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
+  findByAddress: z.strictObject({ address: z.string().max(320) }),
+  findByWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
+  findByKeyId: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
   isPublished: z.strictObject({ domain }),
   domainKeyDocument: z.strictObject({ domain }),
   branding: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
-  authorities: z.strictObject({ known: z.number().nullable() }),
+  authorities: z.strictObject({ knownRevision: z.number().nullable() }),
   keyAuthorization: z.strictObject({ token: z.string().regex(CHALLENGE_TOKEN) }),
 };
 

@@ -40,7 +40,7 @@ export interface ConnectionDeps {
   readonly SNICallback?: SniCallback | undefined;
 }
 
-type Next = 'continue' | 'start-tls' | 'end';
+type NextAction = 'continue' | 'start-tls' | 'end';
 
 /** Resolves when the connection has closed for any reason. `encrypted` means implicit TLS. */
 export async function serveConnection(
@@ -95,9 +95,9 @@ class LdapConnection {
   async serve(socket: Socket): Promise<void> {
     let bytes = Buffer.alloc(0);
     this.#setTimeout(IDLE_TIMEOUT_MS);
-    for await (const piece of socket as AsyncIterable<Buffer>) {
+    for await (const chunk of socket as AsyncIterable<Buffer>) {
       if (bytes.length === 0) this.#setTimeout(MESSAGE_TIMEOUT_MS);
-      bytes = Buffer.concat([bytes, piece]);
+      bytes = Buffer.concat([bytes, chunk]);
       try {
         for (
           let size = peekMessageSize(bytes);
@@ -124,8 +124,8 @@ class LdapConnection {
     }
   }
 
-  async #respond(socket: Socket, { id, request, responseTag, controls }: LdapMessage): Promise<Next> {
-    const sendResult = async (code: ResultCode, detail = ''): Promise<Next> => {
+  async #respond(socket: Socket, { id, request, responseTag, controls }: LdapMessage): Promise<NextAction> {
+    const sendResult = async (code: ResultCode, detail = ''): Promise<NextAction> => {
       await this.#send(socket, resultMessage(id, responseTag, code, detail));
       return 'continue';
     };

@@ -19,7 +19,7 @@ export type Filter =
   | { readonly kind: 'never' };
 
 /** Looks up an attribute by its lower-case name, without options. */
-export type Values = (attribute: string) => readonly (string | Uint8Array)[];
+export type AttributeLookup = (attribute: string) => readonly (string | Uint8Array)[];
 
 export const decodeUtf8 = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
@@ -28,6 +28,21 @@ export const decodeUtf8 = (bytes: Uint8Array): string =>
 export const attributeName = (description: string): string =>
   description.toLowerCase().split(';')[0] as string;
 
+/** The context tags of the Filter CHOICE (RFC 4511 §4.5.1). */
+const FILTER_TAG = {
+  and: 0,
+  or: 1,
+  not: 2,
+  equalityMatch: 3,
+  substrings: 4,
+  greaterOrEqual: 5,
+  lessOrEqual: 6,
+  present: 7,
+  approxMatch: 8,
+  extensibleMatch: 9,
+} as const;
+const TAG_NUMBER_MASK = 0x1f;
+
 /** Throws Asn1Error. */
 export function readFilter(element: BerElement): Filter {
   const children = element.constructed ? element.children() : null;
@@ -35,27 +50,28 @@ export function readFilter(element: BerElement): Filter {
     if (children === null) throw new Asn1Error('malformed', 'assertion needs an attribute and a value');
     return { attribute: attributeName(decodeUtf8(children.octets())), value: decodeUtf8(children.octets()) };
   };
-  switch (element.tag & 0x1f) {
-    case 0:
-    case 1: {
+  const tagNumber = element.tag & TAG_NUMBER_MASK;
+  switch (tagNumber) {
+    case FILTER_TAG.and:
+    case FILTER_TAG.or: {
       const parts: Filter[] = [];
       while (children && !children.atEnd) parts.push(readFilter(children.next()));
-      return { kind: (element.tag & 0x1f) === 0 ? 'and' : 'or', parts };
+      return { kind: tagNumber === FILTER_TAG.and ? 'and' : 'or', parts };
     }
-    case 2:
+    case FILTER_TAG.not:
       if (children === null) throw new Asn1Error('malformed', 'empty NOT filter');
       return { kind: 'not', part: readFilter(children.next()) };
-    case 3:
-    case 8: // approxMatch is treated as equality.
+    case FILTER_TAG.equalityMatch:
+    case FILTER_TAG.approxMatch: // Treated as equality.
       return { kind: 'equal', ...assertion() };
-    case 4:
+    case FILTER_TAG.substrings:
       return readSubstrings(element);
-    case 5:
-    case 6:
+    case FILTER_TAG.greaterOrEqual:
+    case FILTER_TAG.lessOrEqual:
       return { kind: 'never' };
-    case 7:
+    case FILTER_TAG.present:
       return { kind: 'present', attribute: attributeName(decodeUtf8(element.octets())) };
-    case 9:
+    case FILTER_TAG.extensibleMatch:
       return readExtensible(element);
     default:
       throw new Asn1Error('malformed', 'unknown filter type');
@@ -88,7 +104,7 @@ function readExtensible(element: BerElement): Filter {
 }
 
 /** Text is compared case-insensitively, as all these attributes require (RFC 4519, RFC 4524). */
-export function matches(filter: Filter, values: Values): boolean {
+export function matches(filter: Filter, values: AttributeLookup): boolean {
   const stringValues = (attribute: string) => values(attribute).filter((value) => typeof value === 'string');
   switch (filter.kind) {
     case 'and':

@@ -171,7 +171,7 @@ function readControls(list: BerCursor): LdapMessage['controls'] {
   return controls;
 }
 
-const text = (value: string): Der => octetString(Buffer.from(value, 'utf8'));
+const ldapString = (value: string): Der => octetString(Buffer.from(value, 'utf8'));
 
 /** `controls` are already encoded. */
 export function resultMessage(
@@ -181,7 +181,7 @@ export function resultMessage(
   detail: string,
   controls: readonly Der[] = [],
 ): Buffer {
-  const result = tlv(tag, enumerated(code), text(''), text(detail));
+  const result = tlv(tag, enumerated(code), ldapString(''), ldapString(detail));
   const encodedControls = controls.length === 0 ? [] : [tlv(0xa0, ...controls)];
   return encodeDer(sequence(integer(id), result, ...encodedControls));
 }
@@ -193,19 +193,21 @@ export interface Entry {
 
 export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
   const list = attributes.map(([name, values]) => {
-    const bytes = values.map((value) => (typeof value === 'string' ? text(value) : octetString(value)));
-    return sequence(text(name), set(...bytes));
+    const bytes = values.map((value) => (typeof value === 'string' ? ldapString(value) : octetString(value)));
+    return sequence(ldapString(name), set(...bytes));
   });
-  return encodeDer(sequence(integer(id), tlv(0x64, text(dn), sequence(...list))));
+  return encodeDer(sequence(integer(id), tlv(0x64, ldapString(dn), sequence(...list))));
 }
 
 /** All results fit on one page (RFC 2696 §2). */
 export const PAGED_RESULTS = '1.2.840.113556.1.4.319';
 export const singlePageControl = (): Der =>
-  sequence(text(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));
+  sequence(ldapString(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));
 
 /** Sent before the server disconnects a client that does not speak LDAP (§4.4.1). */
 export function noticeOfDisconnection(code: ResultCode, detail: string): Buffer {
   const name = tlv(0x8a, Buffer.from('1.3.6.1.4.1.1466.20036', 'latin1'));
-  return encodeDer(sequence(integer(0), tlv(0x78, enumerated(code), text(''), text(detail), name)));
+  return encodeDer(
+    sequence(integer(0), tlv(0x78, enumerated(code), ldapString(''), ldapString(detail), name)),
+  );
 }

@@ -15,8 +15,8 @@ import { rootEntry, serverEntry } from './server-entries.ts';
 /** Enough for a message to several users. More need separate searches. */
 const QUERIES_MAX = 20;
 
-const KEY_IDS = new Set(['pgpcertid', 'gpgfingerprint', 'gpgsubfingerprint', 'gpgsubcertid']);
-const ID = /^(?:0x)?([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
+const KEY_ID_ATTRIBUTES = new Set(['pgpcertid', 'gpgfingerprint', 'gpgsubfingerprint', 'gpgsubcertid']);
+const KEY_ID_PATTERN = /^(?:0x)?([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
 
 export interface SearchResult {
   readonly code: ResultCode;
@@ -31,10 +31,10 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, tls: boolean)
   const find = async (client: string, query: Query, parent: string): Promise<LookupResult<Entry>> =>
     lookUp(client, async () => {
       if ('id' in query) {
-        const key = await keys.ofKey({ id: query.id });
+        const key = await keys.findByKeyId({ id: query.id });
         return key && toKeyEntry(key, parent);
       }
-      const user = await keys.ofAddress({ address: query.address });
+      const user = await keys.findByAddress({ address: query.address });
       return user && toUserEntry(user, parent);
     });
 
@@ -94,7 +94,7 @@ function extractQueries(filter: Filter): Query[] {
 }
 
 function parseQuery(attribute: string, value: string): Query | null {
-  const [, id] = KEY_IDS.has(attribute) ? (ID.exec(value) ?? []) : [];
+  const [, id] = KEY_ID_ATTRIBUTES.has(attribute) ? (KEY_ID_PATTERN.exec(value) ?? []) : [];
   if (id !== undefined) return { id: id.toLowerCase() };
   const address = parseUserIdAddress(value.trim());
   return address === null ? null : { address };

@@ -6,9 +6,9 @@ import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts'
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ConnectionDeps, serveConnection } from './connection.ts';
 
-const CONNECTIONS = { total: 500, perNetwork: 50 };
+const CONNECTION_LIMITS = { total: 500, perNetwork: 50 };
 
-export interface LdapPorts {
+export interface LdapListenOptions {
   readonly address: string;
   readonly port: number | undefined;
   readonly tlsPort: number | undefined;
@@ -22,8 +22,12 @@ export interface RunningLdap {
   stop(): Promise<void>;
 }
 
-export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log): Promise<RunningLdap> {
-  const connections = new OpenConnections(CONNECTIONS);
+export async function startLdap(
+  options: LdapListenOptions,
+  deps: ConnectionDeps,
+  log: Log,
+): Promise<RunningLdap> {
+  const connections = new OpenConnections(CONNECTION_LIMITS);
 
   async function listen(port: number | undefined, encrypted: boolean): Promise<Server | null> {
     if (port === undefined) return null;
@@ -34,16 +38,16 @@ export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log
         socket.destroy();
       });
     });
-    requireProxyProtocol(server, ports.proxyProtocol, log);
+    requireProxyProtocol(server, options.proxyProtocol, log);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(port, ports.address, resolve);
+      server.listen(port, options.address, resolve);
     });
     return server;
   }
 
-  const plain = await listen(ports.port, false);
-  const encrypted = await listen(ports.tlsPort, true);
+  const plain = await listen(options.port, false);
+  const encrypted = await listen(options.tlsPort, true);
   const boundPort = (server: Server | null): number | null =>
     (server?.address() as AddressInfo | null)?.port ?? null;
   return {

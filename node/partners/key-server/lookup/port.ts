@@ -21,7 +21,7 @@ export interface PublishedKey {
   /** Null for algorithms with a fixed size. */
   readonly bits: number | null;
   readonly createdAtMs: number;
-  /** Null = never. */
+  /** Null if the key never expires. */
   readonly expiresAtMs: number | null;
   readonly revoked: boolean;
   /** Binary transferable public key, with the user ids above and no others. */
@@ -36,7 +36,7 @@ export interface PublishedCertificate {
 
 export interface PublishedUser {
   readonly address: string;
-  /** Empty = none. */
+  /** Empty if the user has no display name. */
   readonly name: string;
   /** The encryption certificate first, then the signing certificate if it is different. */
   readonly certificates: readonly PublishedCertificate[];
@@ -49,10 +49,10 @@ export interface Publication {
   readonly paths: readonly string[];
   readonly mediaType: string;
   readonly bytes: Uint8Array;
-  /** 0 = it never changes. */
+  /** 0 if the file never changes. */
   readonly modifiedMs: number;
   /** When it expires. */
-  readonly untilMs: number;
+  readonly expiresAtMs: number;
 }
 
 export interface PublishedCa {
@@ -61,7 +61,7 @@ export interface PublishedCa {
   readonly isAnchor: boolean;
   readonly certificate: Publication;
   /** The CRL, or null if none has been issued yet. */
-  readonly list: Publication | null;
+  readonly crl: Publication | null;
 }
 
 export interface PublishedCas {
@@ -72,19 +72,19 @@ export interface PublishedCas {
 
 export interface PublicKeysPort {
   /** `address` is raw input. An address that the strict parser rejects has no keys. */
-  ofAddress(request: { address: string }): Promise<PublishedUser | null>;
+  findByAddress(request: { address: string }): Promise<PublishedUser | null>;
   /** By the name in a Web Key Directory (draft-koch-openpgp-webkey-service §3.1). */
-  ofWebKeyName(request: { domain: string; name: string }): Promise<PublishedUser | null>;
+  findByWebKeyName(request: { domain: string; name: string }): Promise<PublishedUser | null>;
   /** By the full fingerprint or 16-digit key id of a key or subkey, in lower-case hex. Includes revoked keys. */
-  ofKey(request: { id: string }): Promise<PublishedKey | null>;
+  findByKeyId(request: { id: string }): Promise<PublishedKey | null>;
   /** Whether this mail domain's users are published. */
   isPublished(request: { domain: string }): Promise<boolean>;
   /** The domain's signed statement with its domain keys, or null if it has never published them. */
   domainKeyDocument(request: { domain: string }): Promise<string | null>;
   /** The branding of the published mail domain that this host name belongs to, or null. */
   branding(request: { host: string; language: Language }): Promise<Branding | null>;
-  /** Our CAs with their CRLs, or null if they are unchanged since revision `known`. */
-  authorities(request: { known: number | null }): Promise<PublishedCas | null>;
+  /** Our CAs with their CRLs, or null if they are unchanged since `knownRevision`. */
+  authorities(request: { knownRevision: number | null }): Promise<PublishedCas | null>;
 }
 
 /** RFC 8555 §8.3: a token is base64url. */
@@ -99,9 +99,9 @@ export interface ChallengePort {
 export type LookupPort = PublicKeysPort & ChallengePort;
 
 export const LOOKUP_METHODS: Methods<LookupPort> = {
-  ofAddress: true,
-  ofWebKeyName: true,
-  ofKey: true,
+  findByAddress: true,
+  findByWebKeyName: true,
+  findByKeyId: true,
   isPublished: true,
   domainKeyDocument: true,
   branding: true,

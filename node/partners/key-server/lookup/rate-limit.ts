@@ -23,7 +23,7 @@ const GUESS_LIMIT: Rate = { capacity: 100, periodMs: 100 * MINUTE_MS };
 const GLOBAL_LIMIT: Rate = { capacity: 1000, periodMs: 10_000 };
 const CLIENTS_MAX = 20_000; // About 4 MB.
 /** A miss is delayed to a multiple of this, so that its timing reveals nothing. */
-const STEP_MS = 50;
+const MISS_DELAY_STEP_MS = 50;
 
 export type LookupResult<T> =
   | { readonly kind: 'found'; readonly value: T }
@@ -54,10 +54,13 @@ interface Clock {
   wait(ms: number): Promise<unknown>;
 }
 
-const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => sleep(ms) };
+const SYSTEM_CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => sleep(ms) };
 
-/** `onFault` is called if the back end does not respond. */
-export function createRateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
+/** `onError` is called if the back end does not respond. */
+export function createRateLimitedLookup(
+  onError: (error: Error) => void,
+  clock: Clock = SYSTEM_CLOCK,
+): Lookup {
   const clients = boundedCache<{ queries: TokenBucket; guesses: TokenBucket }>(CLIENTS_MAX);
   const globalBucket = new TokenBucket();
 
@@ -90,14 +93,14 @@ export function createRateLimitedLookup(onFault: (error: Error) => void, clock: 
       result = await query();
     } catch (error) {
       guesses.refund();
-      onFault(error as Error);
+      onError(error as Error);
       return { kind: 'unavailable' };
     }
     if (result !== null) guesses.refund();
     const value = result && select(result);
     if (value !== null) return { kind: 'found', value };
     const elapsedMs = clock.nowMs() - startMs;
-    await clock.wait(Math.ceil((elapsedMs + 1) / STEP_MS) * STEP_MS - elapsedMs);
+    await clock.wait(Math.ceil((elapsedMs + 1) / MISS_DELAY_STEP_MS) * MISS_DELAY_STEP_MS - elapsedMs);
     return { kind: 'nothing' };
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The back end's client. It waits up to WAIT_MS for a back end that is restarting and then returns `unavailable`, which
+ * The back end's client. It waits briefly for a back end that is restarting and then returns `unavailable`, which
  * the user sees as an error page; nothing is lost.
  */
 
@@ -8,7 +8,7 @@ import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { createIpcClient, IpcError } from '#node/platform/ipc/client.ts';
 import { type Call, portClient, type Result } from '#node/platform/ipc/port.ts';
 
-const WAIT_MS = 10_000;
+const RECONNECT_TIMEOUT_MS = 10_000;
 const RETRY_MS = 200;
 
 const UNAVAILABLE = { kind: 'unavailable' } as const;
@@ -35,13 +35,13 @@ export function createBackendClient(socketPath: string): PortalBackend & { close
   const ipc = createIpcClient<PortalBackend>(socketPath);
 
   const call: Call<PortalBackend> = async (method, request) => {
-    const untilMs = performance.now() + WAIT_MS;
+    const deadlineMs = performance.now() + RECONNECT_TIMEOUT_MS;
     for (;;) {
       try {
         return await ipc.call(method, request);
       } catch (error) {
         if (!(error instanceof IpcError)) throw error;
-        if (error.code !== 'disconnected' || performance.now() >= untilMs) return FALLBACKS[method];
+        if (error.code !== 'disconnected' || performance.now() >= deadlineMs) return FALLBACKS[method];
         await sleep(RETRY_MS);
       }
     }

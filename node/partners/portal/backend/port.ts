@@ -111,8 +111,8 @@ export interface Submission {
   /** Name of the sealed upload in the portal's folder. */
   readonly upload: string;
   /** The offset at which the message starts. Data before it (files that preceded the text) belongs at the end. */
-  readonly beginsAt: number;
-  readonly isToAll?: boolean | undefined;
+  readonly startOffset: number;
+  readonly isReplyAll?: boolean | undefined;
   readonly attachments: number;
 }
 

@@ -1,6 +1,6 @@
 /** The pages for a recipient who has forgotten a PDF's password. The portal stores no messages, so a code only allows a reply. */
 
-import { askSenderForm, backToSignIn } from '#node/partners/page-kit/ask-sender.ts';
+import { askSenderForm, backToSignInLink } from '#node/partners/page-kit/ask-sender.ts';
 import { alertBox, type PageContext, page } from '#node/partners/page-kit/frame.ts';
 import { html } from '#node/partners/page-kit/html.ts';
 import { codeField } from '#node/partners/page-kit/secret-fields.ts';
@@ -29,7 +29,7 @@ ${
 <p>${t('forgot.replyLead')}</p>
 <form method="post" class="stack">${buttons}</form>`
 }
-${backToSignIn(pageContext, `answer/${token}`)}`,
+${backToSignInLink(pageContext, `answer/${token}`)}`,
   );
 }
 

@@ -27,7 +27,7 @@ export interface ReplyForm {
   /** The submission id, generated with the form. */
   readonly submission: string;
   readonly message: string;
-  readonly isToAll?: boolean;
+  readonly isReplyAll?: boolean;
   readonly problem: FormProblem | LimitReached | null;
 }
 
@@ -52,10 +52,10 @@ ${composeForm(pageContext, limits, {
   formToken: view.formToken,
   storageKey: view.messageKey,
   session: view.name,
-  ended: t('outcomes.ended.text'),
+  sessionEndedText: t('outcomes.ended.text'),
   submission: form.submission,
   message: form.message,
-  signIn: '',
+  signInUrl: '',
   above: replyAllField(pageContext, view, form),
 })}
 ${accountNav(pageContext, view)}`,
@@ -65,12 +65,12 @@ ${accountNav(pageContext, view)}`,
 function replyAllField(
   { language }: PageContext,
   { cc, omitsSome }: ValidView,
-  { isToAll = false }: ReplyForm,
+  { isReplyAll = false }: ReplyForm,
 ): Html {
   const t = portalTexts(language);
   return html`${
     cc.length > 0 &&
-    html`<label class="person"><input type="checkbox" name="all" value="1"${isToAll && html` checked`}> <span>${t('replyAll.label', { others: cc.join(', ') })}</span></label>`
+    html`<label class="person"><input type="checkbox" name="all" value="1"${isReplyAll && html` checked`}> <span>${t('replyAll.label', { others: cc.join(', ') })}</span></label>`
   }
 ${omitsSome && html`<p class="hint">${t('replyAll.omitted')}</p>`}`;
 }

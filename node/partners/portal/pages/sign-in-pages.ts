@@ -86,12 +86,12 @@ export type Outcome =
   | 'ended';
 
 /** These outcomes end the session and clear any saved text. */
-const SESSION_ENDING: readonly Outcome[] = ['signedOut', 'ended', 'changed'];
+const SESSION_ENDING_OUTCOMES: readonly Outcome[] = ['signedOut', 'ended', 'changed'];
 
 /** A page with no actions. `message` is text that could not be sent, shown because its author has no other copy. */
 export function outcomePage(pageContext: PageContext, kind: Outcome, message = ''): string {
   const t = portalTexts(pageContext.language);
-  const attribute = SESSION_ENDING.includes(kind) ? new Html(' data-draft="ended"') : null;
+  const attribute = SESSION_ENDING_OUTCOMES.includes(kind) ? new Html(' data-draft="ended"') : null;
   return page(
     pageContext,
     t(`outcomes.${kind}.title`),

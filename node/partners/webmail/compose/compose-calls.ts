@@ -6,7 +6,7 @@ import type { Client } from '#node/platform/ipc/port.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
 /** The interface between a session and the webmail server for sending and saving what the partner writes. */
-const UPLOAD = /^[0-9A-HJKMNP-TV-Z]{26}$/;
+const UPLOAD_ID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 
 /** `post` is sealed to the gateways' key, and `own` to the mailbox key. */
 export type SealedTo = 'post' | 'own';
@@ -15,14 +15,14 @@ export const sealedFolder = (folder: string, to: SealedTo, part: string): string
 
 /** Throws for an invalid upload name. */
 export function sealedUploadPath(folder: string, to: SealedTo, upload: string): string {
-  if (!UPLOAD.test(upload)) throw new Error('invalid upload name');
+  if (!UPLOAD_ID.test(upload)) throw new Error('invalid upload name');
   return join(sealedFolder(folder, to, 'ready'), `${upload}${SPOOL_FILE_SUFFIX}`);
 }
 
 /** The files are already sealed and durable in the session's folder, and `upload` names them (sealed-uploads.ts). */
 export interface ComposeCalls {
   /** Whether the disk has room for an upload of this size. */
-  hasRoom(params: { readonly sizeBytes: number }): boolean;
+  hasDiskSpace(params: { readonly sizeBytes: number }): boolean;
   /**
    * Idempotent by `id`. Returns true if a gateway has collected the message, or false if it is stored until one does.
    * It then appears in the mailbox as `s.<id>`. A message that would exceed a limit is discarded.
@@ -37,14 +37,14 @@ export interface ComposeCalls {
   /** The partner's own certificate or key, sealed to the gateways. Returns true if a gateway has collected it. */
   sendKey(params: { readonly upload: string }): Promise<boolean>;
   /** The ids of this mailbox's messages that no gateway has collected yet. */
-  waiting(params: Record<never, never>): readonly string[];
+  listPending(params: Record<never, never>): readonly string[];
   /**
-   * `base` is the version that was edited, or 0 for a new draft. Returns null if it has since been changed, sent or
-   * removed elsewhere.
+   * `baseVersion` is the version that was edited, or 0 for a new draft. Returns null if it has since been
+   * changed, sent or removed elsewhere.
    */
-  keepDraft(params: {
+  saveDraft(params: {
     readonly name: string;
-    readonly base: number;
+    readonly baseVersion: number;
     readonly upload: string;
     readonly signIn: readonly SignInMethod[];
   }): Promise<number | null>;

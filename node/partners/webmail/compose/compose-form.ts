@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { forwardSubject, replySubject } from '#domain/mail/headers/reply-subject.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { otherRecipients, replyRecipients } from './contacts.ts';
+import { internalCoRecipients, replyRecipients } from './contacts.ts';
 
 const RECIPIENTS_MAX = 150;
 const SUBJECT_CHARS_MAX = 500;
@@ -53,7 +53,7 @@ export function readDraft(bytes: Uint8Array): ComposeForm {
 /** The form's initial values for a reply or forward. */
 export function createInitialForm(
   kind: Exclude<ComposeKind, 'new'>,
-  about: string,
+  originalName: string,
   header: MessageHeader,
   partner: { readonly address: string; readonly domains: readonly string[] },
   replyTo: readonly string[] = [],
@@ -62,17 +62,18 @@ export function createInitialForm(
   const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, partner.domains)];
   const isInTo = (address: string): boolean =>
     to.some((recipient) => addressKey(recipient) === addressKey(address));
-  const cc = kind === 'all' ? otherRecipients(header, partner).filter((address) => !isInTo(address)) : [];
-  return { kind, about, to, cc, subject, message: '' };
+  const cc =
+    kind === 'all' ? internalCoRecipients(header, partner).filter((address) => !isInTo(address)) : [];
+  return { kind, about: originalName, to, cc, subject, message: '' };
 }
 
-/** The header of the author's copy in the sent folder. For a draft, `writer` is empty. */
+/** The header of the author's copy in the sent folder. For a draft, `author` is empty. */
 export function buildSentHeader(
   { to, cc, subject }: ComposeForm,
-  writer: string,
+  author: string,
   sizeBytes: number,
   files: number,
 ): MessageHeader {
-  const addressFields = { from: writer, to: to.join(', '), cc: cc.join(', '), writer };
+  const addressFields = { from: author, to: to.join(', '), cc: cc.join(', '), writer: author };
   return { v: 1, ...addressFields, subject, atMs: Date.now(), sizeBytes, files, messageId: '' };
 }

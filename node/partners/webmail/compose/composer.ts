@@ -9,7 +9,7 @@ import { createDrafts, type Drafts } from './drafts.ts';
 import { openSealedUploads, type SealedUploads } from './sealed-uploads.ts';
 
 export interface Composer {
-  readonly files: () => Promise<SealedUploads>;
+  readonly getUploads: () => Promise<SealedUploads>;
   /** How to seal a text about the message with this name, which is empty for a new one. */
   getSealing(original: string): Promise<Sealing>;
   readonly drafts: Drafts;
@@ -21,12 +21,12 @@ interface ComposerConfig {
   /** The sealed files of the mailbox. */
   readonly folder: string;
   /** The folder from which the server collects uploads. */
-  readonly written: string;
+  readonly uploadFolder: string;
   readonly shared: SharedSettings;
 }
 
 interface ComposingSession {
-  readonly start: ComposerConfig;
+  readonly config: ComposerConfig;
   readonly parent: ComposeParent;
   readonly keyring: Keyring;
 }
@@ -40,21 +40,21 @@ export function getComposer(session: ComposingSession): Composer {
   return composer;
 }
 
-function createComposer({ start, parent, keyring }: ComposingSession): Composer {
+function createComposer({ config, parent, keyring }: ComposingSession): Composer {
   let opening: Promise<SealedUploads> | null = null;
-  const files = (): Promise<SealedUploads> => {
+  const getUploads = (): Promise<SealedUploads> => {
     const reset = (): void => {
       opening = null; // Start over after a failed sync or a full disk.
     };
-    opening ??= openSealedUploads(start.written, fromBase64Url(start.shared.spoolKey), reset);
+    opening ??= openSealedUploads(config.uploadFolder, fromBase64Url(config.shared.spoolKey), reset);
     opening.catch(reset);
     return opening;
   };
   async function getSealing(original: string): Promise<Sealing> {
-    const rows = original === '' ? [] : await parent.items({});
+    const rows = original === '' ? [] : await parent.listItems({});
     const row = rows.find(({ name }) => name === original);
-    return keyring.sealing(row && (row.signIn ?? DEFAULT_SIGN_IN));
+    return keyring.getSealing(row && (row.signIn ?? DEFAULT_SIGN_IN));
   }
-  const drafts = createDrafts(start.folder, keyring, { files, getSealing }, parent);
-  return { files, getSealing, drafts, collectedIds: new Set() };
+  const drafts = createDrafts(config.folder, keyring, { getUploads, getSealing }, parent);
+  return { getUploads, getSealing, drafts, collectedIds: new Set() };
 }

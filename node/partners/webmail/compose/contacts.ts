@@ -56,7 +56,7 @@ export function coRecipients({ to, cc, writer }: MessageHeader, partner: string)
 }
 
 /** The co-recipients in the organisation. */
-export const otherRecipients = (header: MessageHeader, partner: Partner): string[] =>
+export const internalCoRecipients = (header: MessageHeader, partner: Partner): string[] =>
   coRecipients(header, partner.address)
     .map(({ address }) => address)
     .filter((address) => isInDomains(address, partner.domains))
@@ -77,7 +77,7 @@ export function unreachableRecipients(
 }
 
 /** The partner's name and address as the organisation's messages spell them, rather than as typed at sign-in. */
-export function findAuthorSpelling(headers: readonly MessageHeader[], enteredAddress: string): Contact {
+export function findAuthorContact(headers: readonly MessageHeader[], enteredAddress: string): Contact {
   const key = addressKey(enteredAddress);
   const spellings = headers
     .flatMap(({ to, cc }) => [to, cc].flatMap(parseDisplayedAddresses))

@@ -20,8 +20,8 @@ export interface DraftRef {
 export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 
 export interface Drafts {
-  /** Newest first. `place` identifies the draft and its version. */
-  list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
+  /** Newest first. `ref` identifies the draft and its version. */
+  list(): Promise<readonly { readonly ref: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
   /** Returns null if the draft was sent or removed. */
   read(name: string): Promise<{ readonly ref: DraftRef; readonly form: ComposeForm } | null>;
   /**
@@ -41,13 +41,16 @@ export const newUploadId = (): string => newSpoolId('webmail', 1, Date.now()).sp
 export function createDrafts(
   folder: string,
   keyring: Keyring,
-  { files, getSealing }: { files(): Promise<SealedUploads>; getSealing(original: string): Promise<Sealing> },
+  {
+    getUploads,
+    getSealing,
+  }: { getUploads(): Promise<SealedUploads>; getSealing(original: string): Promise<Sealing> },
   parent: ComposeParent,
 ): Drafts {
   const listRows = async (): Promise<ItemRow[]> =>
-    (await parent.items({})).filter(({ name }) => name.startsWith('d.'));
+    (await parent.listItems({})).filter(({ name }) => name.startsWith('d.'));
 
-  async function open(row: ItemRow): Promise<ComposeForm> {
+  async function readDraftRow(row: ItemRow): Promise<ComposeForm> {
     const file = await openMailboxFile(folder, keyring, row);
     try {
       return readDraft(file.octets.slice(0, file.octets.sizeBytes));
@@ -60,28 +63,29 @@ export function createDrafts(
     const upload = newUploadId();
     const content = serialiseDraft(form);
     const { signIn, publicKey } = await getSealing(form.about);
-    await (await files()).draft(upload, buildSentHeader(form, '', content.length, 0), content, publicKey);
-    const saved = await parent.keepDraft({ name, base: version, upload, signIn });
+    const uploads = await getUploads();
+    await uploads.writeDraft(upload, buildSentHeader(form, '', content.length, 0), content, publicKey);
+    const saved = await parent.saveDraft({ name, baseVersion: version, upload, signIn });
     return saved === null ? null : { name, version: saved };
   }
 
   return {
     async list() {
-      const listed = [];
+      const drafts = [];
       for (const row of await listRows()) {
         const { name, version, atMs } = row;
-        const form = await open(row).catch((error: Error & { code?: string }) => {
+        const form = await readDraftRow(row).catch((error: Error & { code?: string }) => {
           // A damaged or just-sent draft must not hide the others.
           if (error instanceof SealedFileError || error.code === 'ENOENT') return null;
           throw error;
         });
-        if (form) listed.push({ place: { name, version }, atMs, form });
+        if (form) drafts.push({ ref: { name, version }, atMs, form });
       }
-      return listed.sort((a, b) => b.atMs - a.atMs);
+      return drafts.sort((a, b) => b.atMs - a.atMs);
     },
     async read(name) {
       const row = (await listRows()).find((candidate) => candidate.name === name);
-      return row ? { ref: { name, version: row.version }, form: await open(row) } : null;
+      return row ? { ref: { name, version: row.version }, form: await readDraftRow(row) } : null;
     },
     async save(ref, form) {
       const fresh = { name: `d.${newUploadId()}`, version: 0 };
@@ -92,7 +96,7 @@ export function createDrafts(
       return { ref: copy, isConflictCopy: true };
     },
     async remove(name) {
-      if (name.startsWith('d.')) await parent.mark({ name, what: 'gone' });
+      if (name.startsWith('d.')) await parent.setFlag({ name, flag: 'gone' });
     },
   };
 }

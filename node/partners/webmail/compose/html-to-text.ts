@@ -16,11 +16,12 @@ const BLOCK =
   /^(?:div|table|tr|caption|[uod]l|li|d[td]|center|address|article|aside|section|header|footer|main|nav|figure|figcaption|details|summary)$/;
 const QUOTE_DEPTH_MAX = 8;
 const IMAGES_MAX = 100;
+const LINK_TEXT_CHARS_MAX = 2_000;
 
 export function htmlToText(html: string): HtmlText {
   const { root, sheet, isTruncated } = buildHtmlTree(html);
   const writer = new TextWriter(new StyleSheet(sheet));
-  writer.element(root, { font: null, preservesWhitespace: false });
+  writer.writeElement(root, { font: null, preservesWhitespace: false });
   return { text: writer.end(), isTruncated, images: writer.images };
 }
 
@@ -30,7 +31,7 @@ const textContent = (node: HtmlElement | string): string =>
 const visibleChildren = ({ children }: HtmlElement): HtmlElement['children'] =>
   children.filter((child) => typeof child !== 'string' || child.trim() !== '');
 
-interface Inherited {
+interface InheritedStyle {
   readonly font: ReturnType<typeof detectSymbolFont>;
   readonly preservesWhitespace: boolean;
 }
@@ -45,15 +46,15 @@ class TextWriter {
   /** Always written before the next word; for example, a list item's marker. */
   #marker = '';
   /** The quote depth of the pending blank line, or null if there is none. */
-  #emptyLine: number | null = null;
-  #depth = 0;
+  #pendingBlankLineDepth: number | null = null;
+  #quoteDepth = 0;
   #linkText = '';
 
   constructor(sheet: StyleSheet) {
     this.#sheet = sheet;
   }
 
-  element(element: HtmlElement, outer: Inherited, fillsCell = false): void {
+  writeElement(element: HtmlElement, outer: InheritedStyle, fillsCell = false): void {
     const { tag, attributes } = element;
     const declarations = this.#sheet.matchDeclarations(element);
     const style = (name: string): string | undefined =>
@@ -68,32 +69,32 @@ class TextWriter {
     // Outlook writes each line as a paragraph without margins.
     const isTight = /^mso/i.test(attributes.class ?? '') || /^0[a-z]*$/.test(style('margin') ?? '');
     const isStruck = /^(?:s|strike|del)$/.test(tag) || /line-through/.test(style('text-decoration') ?? '');
-    const separate = (): void => {
+    const breakBlock = (): void => {
       // Outlook wraps the text of each cell in a paragraph, which must not break the row.
       if (fillsCell && (tag === 'p' || tag === 'div')) return;
       if (PARAGRAPH.test(tag) || BLOCK.test(tag)) this.#endLine(PARAGRAPH.test(tag) && !isTight);
     };
-    separate();
-    if (tag === 'blockquote') this.#depth += 1;
+    breakBlock();
+    if (tag === 'blockquote') this.#quoteDepth += 1;
     else if (tag === 'br') this.#endLine(this.#line === '');
-    else if (tag === 'hr') this.#word('________________________________');
+    else if (tag === 'hr') this.#writeWord('________________________________');
     // An empty cell keeps its column.
     else if (isCell(tag)) this.#gap = this.#gap.includes('|') ? `${this.#gap}| ` : ' | ';
-    else if (tag === 'img') this.#image(attributes);
+    else if (tag === 'img') this.#writeImage(attributes);
     else if (tag === 'a') this.#linkText = '';
     // Without a caret, ten to the ninth would read as 109.
-    const isRaised = tag === 'sup' || style('vertical-align') === 'super';
-    if (isRaised && /^[-−–+]?\d/.test(textContent(element))) this.#word('^');
+    const isSuperscript = tag === 'sup' || style('vertical-align') === 'super';
+    if (isSuperscript && /^[-−–+]?\d/.test(textContent(element))) this.#writeWord('^');
     if (isStruck) this.#marker += '~~';
-    this.#children(element, inherited);
+    this.#writeChildren(element, inherited);
     if (isStruck && this.#marker.endsWith('~~')) this.#marker = this.#marker.slice(0, -2);
     else if (isStruck && this.#line !== '') this.#line += '~~';
-    if (tag === 'a') this.#link(attributes.href ?? '');
+    if (tag === 'a') this.#writeLink(attributes.href ?? '');
     if (tag === 'blockquote') {
       this.#endLine(false);
-      this.#depth -= 1;
+      this.#quoteDepth -= 1;
     }
-    separate();
+    breakBlock();
   }
 
   end(): string {
@@ -101,46 +102,46 @@ class TextWriter {
     return this.#lines.join('\n');
   }
 
-  #children(element: HtmlElement, inherited: Inherited): void {
+  #writeChildren(element: HtmlElement, inherited: InheritedStyle): void {
     const { tag, attributes, children } = element;
     const fillsCell = isCell(tag) && visibleChildren(element).length === 1;
     let number = Number.parseInt(attributes.start ?? '', 10) || 1;
     for (const child of children) {
       if (typeof child === 'string')
-        this.#text(mapSymbolFont(child, inherited.font), inherited.preservesWhitespace);
+        this.#writeText(mapSymbolFont(child, inherited.font), inherited.preservesWhitespace);
       else {
         if (child.tag === 'li') this.#marker = tag === 'ol' ? `${number++}. ` : '* ';
-        this.element(child, inherited, fillsCell);
+        this.writeElement(child, inherited, fillsCell);
         if (child.tag === 'li') this.#marker = '';
       }
     }
   }
 
-  #text(text: string, preservesWhitespace: boolean): void {
-    for (const [piece] of text.matchAll(
+  #writeText(text: string, preservesWhitespace: boolean): void {
+    for (const [token] of text.matchAll(
       preservesWhitespace ? /\r?\n|[^\r\n]+/g : /[ \t\r\n]+|[^ \t\r\n]+/g,
     )) {
-      if (preservesWhitespace && piece.endsWith('\n')) this.#endLine(this.#line === '');
-      else if (!preservesWhitespace && /^[ \t\r\n]/.test(piece)) this.#gap ||= ' ';
-      else this.#word(piece.replaceAll('\u00a0', ' '));
+      if (preservesWhitespace && token.endsWith('\n')) this.#endLine(this.#line === '');
+      else if (!preservesWhitespace && /^[ \t\r\n]/.test(token)) this.#gap ||= ' ';
+      else this.#writeWord(token.replaceAll('\u00a0', ' '));
     }
   }
 
-  #word(word: string): void {
+  #writeWord(word: string): void {
     this.#line += `${this.#line === '' ? '' : this.#gap}${this.#marker}${word}`;
-    if (this.#linkText.length < 2_000) this.#linkText += word;
+    if (this.#linkText.length < LINK_TEXT_CHARS_MAX) this.#linkText += word;
     this.#gap = '';
     this.#marker = '';
   }
 
-  #image({ src = '', alt = '' }: HtmlElement['attributes']): void {
+  #writeImage({ src = '', alt = '' }: HtmlElement['attributes']): void {
     const data = /^\s*data:(image\/[\w.+-]+);base64,/i.exec(src);
     if (data && this.images.length < IMAGES_MAX)
       this.images.push({ type: data[1]!.toLowerCase(), base64: src.slice(data[0].length) });
-    if (alt.trim() !== '') this.#word(`[${alt.replace(/\s+/g, ' ').trim()}]`);
+    if (alt.trim() !== '') this.#writeWord(`[${alt.replace(/\s+/g, ' ').trim()}]`);
   }
 
-  #link(href: string): void {
+  #writeLink(href: string): void {
     const target = safeLinkTarget(href);
     const stripScheme = (address: string): string =>
       address.replace(/^(?:https?:\/\/|mailto:|tel:)|\/$/g, '');
@@ -148,7 +149,7 @@ class TextWriter {
       return;
     const gap = this.#gap;
     this.#gap = ' ';
-    this.#word(`<${target}>`);
+    this.#writeWord(`<${target}>`);
     this.#gap = gap;
   }
 
@@ -157,14 +158,17 @@ class TextWriter {
     const withQuotePrefix = (depth: number, text: string): string =>
       depth === 0 ? text : `${'>'.repeat(Math.min(depth, QUOTE_DEPTH_MAX))} ${text}`.trimEnd();
     if (line !== '') {
-      if (this.#emptyLine !== null && this.#lines.length > 0)
-        this.#lines.push(withQuotePrefix(this.#emptyLine, ''));
-      this.#lines.push(withQuotePrefix(this.#depth, line));
-      this.#emptyLine = null;
+      if (this.#pendingBlankLineDepth !== null && this.#lines.length > 0)
+        this.#lines.push(withQuotePrefix(this.#pendingBlankLineDepth, ''));
+      this.#lines.push(withQuotePrefix(this.#quoteDepth, line));
+      this.#pendingBlankLineDepth = null;
     }
     // A line of nothing but no-break spaces is how Outlook writes an empty line.
     if (wantsEmptyLine || (line === '' && this.#line !== ''))
-      this.#emptyLine = Math.min(this.#emptyLine ?? this.#depth, this.#depth);
+      this.#pendingBlankLineDepth = Math.min(
+        this.#pendingBlankLineDepth ?? this.#quoteDepth,
+        this.#quoteDepth,
+      );
     this.#line = '';
   }
 }

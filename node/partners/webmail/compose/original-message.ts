@@ -67,7 +67,7 @@ export async function loadOriginal(
   language: Language,
   timeZone: string,
 ): Promise<OriginalMessage | null> {
-  const message = await mailbox.message(name);
+  const message = await mailbox.openMessage(name);
   if (!message) return null;
   try {
     const { header, close } = message;
@@ -95,7 +95,7 @@ export async function loadOriginal(
 
 /** The text that the page shows, without markup. */
 function extractReadableText(octets: Octets, part: MimeEntity): HtmlText {
-  const { text, isCut: isTruncated } = readPartText(octets, part);
+  const { text, isTruncated } = readPartText(octets, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
     const converted = htmlToText(text);
@@ -117,19 +117,19 @@ function collectForwardedFiles(
   isQuoteTruncated: boolean,
   language: Language,
 ): ForwardedFile[] {
-  if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
-  const cutTexts = parsed.content.texts.filter((_, i) => isQuoteTruncated || texts[i]?.isTruncated);
-  const files = listMessageFiles(parsed, { cutTexts }, language).map(({ name, type, content }) => ({
+  if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', chunks: octets.chunks() }];
+  const truncatedTexts = parsed.content.texts.filter((_, i) => isQuoteTruncated || texts[i]?.isTruncated);
+  const files = listMessageFiles(parsed, { truncatedTexts }, language).map(({ name, type, content }) => ({
     name,
     type,
-    pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },
+    chunks: { [Symbol.iterator]: () => content()[Symbol.iterator]() },
   }));
   const images = texts
     .flatMap((text) => text.images)
     .map(({ type, base64 }, i) => ({
       name: `${PDF_LABELS[language].picture} ${i + 1}${extensionForType(type)}`,
       type,
-      pieces: [Buffer.from(base64, 'base64')],
+      chunks: [Buffer.from(base64, 'base64')],
     }));
   return [...files, ...images];
 }

@@ -27,12 +27,15 @@ export async function checkOwnKey(
   return current.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
 }
 
+const SECRET_KEY_PACKET_TAG = 5;
+
 /** An OpenPGP private key starts with a secret-key packet (RFC 9580 §4.2, §5.5.1.3). */
 function isPrivate({ kind, ...part }: KeyFilePart): boolean {
   if (kind === 'private-key' || kind === 'pkcs12') return true;
-  const first = ('octets' in part ? part.octets[0] : undefined) ?? 0;
-  const tag = (first & 0x40) === 0 ? (first & 0x3c) >> 2 : first & 0x3f;
-  return kind === 'openpgp' && tag === 5;
+  const firstByte = ('octets' in part ? part.octets[0] : undefined) ?? 0;
+  const isLegacyHeader = (firstByte & 0x40) === 0;
+  const tag = isLegacyHeader ? (firstByte & 0x3c) >> 2 : firstByte & 0x3f;
+  return kind === 'openpgp' && tag === SECRET_KEY_PACKET_TAG;
 }
 
 async function checkOpenPgpKey(

@@ -19,9 +19,9 @@ export interface SealedUploads {
     mailboxHeader: (sizeBytes: number, files: number) => MessageHeader,
     ownKey: Uint8Array,
   ): UploadFile;
-  /** `key` and `draft` are durable once they resolve, and reject with SpoolError. */
-  key(upload: string, header: SubmissionHeader, content: Uint8Array): Promise<void>;
-  draft(upload: string, header: MessageHeader, content: Uint8Array, ownKey: Uint8Array): Promise<void>;
+  /** `writeKey` and `writeDraft` are durable once they resolve, and reject with SpoolError. */
+  writeKey(upload: string, header: SubmissionHeader, content: Uint8Array): Promise<void>;
+  writeDraft(upload: string, header: MessageHeader, content: Uint8Array, ownKey: Uint8Array): Promise<void>;
 }
 
 /** Creates the folders in which `sealedUploadPath` finds a file. */
@@ -44,7 +44,7 @@ export async function openSealedUploads(
   onBroken: (error: Error) => void,
 ): Promise<SealedUploads> {
   const gatewaySpool = await openSealedFolder(folder, 'post', () => gatewayKey, onBroken);
-  /** The writer reads it when a file is begun. */
+  /** Set before each file is created, which is when the spool writer reads it. */
   let mailboxKey: Uint8Array;
   const mailboxSpool = await openSealedFolder(folder, 'own', () => mailboxKey, onBroken);
   return {
@@ -59,8 +59,10 @@ export async function openSealedUploads(
           return targets[0].sizeBytes;
         },
         push(bytes) {
-          const waits = targets.map((file) => file.push(bytes)).filter((wait) => wait !== undefined);
-          return waits.length === 0 ? undefined : Promise.all(waits);
+          const pendingWrites = targets
+            .map((file) => file.push(bytes))
+            .filter((write) => write !== undefined);
+          return pendingWrites.length === 0 ? undefined : Promise.all(pendingWrites);
         },
         async commit(files) {
           const results = await Promise.allSettled(targets.map((file) => file.commit(files)));
@@ -71,8 +73,8 @@ export async function openSealedUploads(
         },
       };
     },
-    key: (upload, header, content) => writeWhole(gatewaySpool, upload, header, content),
-    draft(upload, header, content, ownKey) {
+    writeKey: (upload, header, content) => writeWhole(gatewaySpool, upload, header, content),
+    writeDraft(upload, header, content, ownKey) {
       mailboxKey = ownKey;
       return writeWhole(mailboxSpool, upload, header, content);
     },

@@ -30,7 +30,7 @@ import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ComposeCalls, sealedUploadPath } from './compose-calls.ts';
 
-const COPIES = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
+const DISK_SPACE_FACTOR = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
 const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.
 const PICKUP_TIMEOUT_MS = 8_000; // Gateways poll every second, and a longer wait would look like a hang in the browser.
 
@@ -57,7 +57,7 @@ interface SubmittingSession {
 export function createSubmissionReceiver(ports: Ports): (session: SubmittingSession) => ComposeCalls {
   const { store, outbox, scratch, freeBytesMin, log } = ports;
   const limits = (): SendingLimits => ports.limits?.() ?? UNSET_SENDING_LIMITS;
-  const networks = createUsageLog();
+  const usageByNetwork = createUsageLog();
   /** Shared by all sessions of a mailbox, since two of them may submit the same form or draft. */
   const mailboxLock = new KeyedLock();
 
@@ -71,20 +71,24 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
 
   return ({ mailbox, folder, keepDays, network }) => {
     async function isFull(): Promise<boolean> {
-      const ownItems = (await store.items(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
+      const ownItems = (await store.listItems(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
       return isMailboxFull(
         limits(),
         ownItems.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       );
     }
 
-    /** The rows of sent messages are the count: they outlast deletion and restarts, and reach the other server. */
+    /** Usage is counted from the rows of sent messages, which survive deletion and restarts and are replicated. */
     async function admit(sizeBytes: number): Promise<LimitReached | null> {
       if (await isFull()) return { limit: 'stored', waitMs: 0 };
-      const fromSender = (await store.allItems(mailbox)).filter(({ name }) => name.startsWith('s.'));
+      const fromSender = (await store.listAllItems(mailbox)).filter(({ name }) => name.startsWith('s.'));
       const next = { atMs: Date.now(), sizeBytes };
-      const exceeded = findReachedLimit(limits(), { fromSender, fromNetwork: networks.get(network) }, next);
-      if (exceeded === null) networks.add(network, next);
+      const exceeded = findReachedLimit(
+        limits(),
+        { fromSender, fromNetwork: usageByNetwork.get(network) },
+        next,
+      );
+      if (exceeded === null) usageByNetwork.add(network, next);
       return exceeded;
     }
 
@@ -105,9 +109,9 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
     }
 
     return {
-      hasRoom({ sizeBytes }) {
+      hasDiskSpace({ sizeBytes }) {
         const { bavail, bsize } = statfsSync(scratch);
-        return bavail * bsize - COPIES * sizeBytes >= freeBytesMin;
+        return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= freeBytesMin;
       },
       async send({ id, upload, signIn }) {
         const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
@@ -115,9 +119,9 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
         const exceeded = await mailboxLock.run(mailbox, async () => {
           const toGateways = claimFile(sealedUploadPath(folder, 'post', upload));
           const toMailbox = claimFile(sealedUploadPath(folder, 'own', upload));
-          const isRepeated = (await store.item(mailbox, `s.${id}`)) !== null;
-          const refusal = isRepeated ? null : await admit(lstatSync(toGateways).size);
-          if (isRepeated || refusal) {
+          const isDuplicate = (await store.getItem(mailbox, `s.${id}`)) !== null;
+          const refusal = isDuplicate ? null : await admit(lstatSync(toGateways).size);
+          if (isDuplicate || refusal) {
             for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
             return refusal;
           }
@@ -138,27 +142,27 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
         outbox.put(fileName, claimFile(sealedUploadPath(folder, 'post', upload)));
         return outbox.waitUntilCollected(fileName, PICKUP_TIMEOUT_MS);
       },
-      waiting: () =>
+      listPending: () =>
         outbox.list().flatMap(({ name }) => {
           const submission = parseSubmissionName(name);
           return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
         }),
-      keepDraft: ({ name, base, upload, signIn }) =>
+      saveDraft: ({ name, baseVersion, upload, signIn }) =>
         mailboxLock.run(mailbox, async () => {
           // The header index (`c.…`) is stored the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
           const path = claimFile(sealedUploadPath(folder, 'own', upload));
-          const existing = await store.item(mailbox, name);
+          const existing = await store.getItem(mailbox, name);
           if (existing === null && name.startsWith('d.') && (await isFull())) {
             rmSync(path, { force: true });
             throw new Error('the mailbox is full');
           }
-          if (existing?.goneAtMs !== undefined || (existing?.version ?? 0) !== base) {
+          if (existing?.goneAtMs !== undefined || (existing?.version ?? 0) !== baseVersion) {
             rmSync(path, { force: true });
             return null;
           }
-          await storeItem(name, base + 1, path, signIn);
-          return base + 1;
+          await storeItem(name, baseVersion + 1, path, signIn);
+          return baseVersion + 1;
         }),
     };
   };

@@ -37,7 +37,10 @@ export interface LinkTarget {
   readonly hasTwoFactor: boolean;
   /** The gateway-issued password, while the user has not chosen one. */
   readonly issuedPassword: { readonly version: number; readonly isShort: boolean } | null;
-  /** The visitor's session: it `opens` the message, is for the `same` mailbox but lacks the method, or is for an `other`. */
+  /**
+   * The visitor's session. `opens`: it can open the message. `same`: it is for the same mailbox but lacks the
+   * required sign-in method. `other`: it is for another mailbox.
+   */
   readonly session: 'none' | 'opens' | 'same' | 'other';
 }
 
@@ -63,10 +66,10 @@ export interface FrontEndConfig {
 export interface FrontEndCalls extends RelayCall {
   start(params: Record<never, never>): FrontEndConfig;
   /** Null if no gateway has connected yet, as for `branding`. */
-  shared(params: Record<never, never>): Omit<SharedSettings, 'looks' | 'sites'> | null;
+  getSharedSettings(params: Record<never, never>): Omit<SharedSettings, 'looks' | 'sites'> | null;
   branding(params: BrandingRequest): Branding | null;
   /** Starts a session even for a nonexistent account, which no password can then open. */
-  begin(params: {
+  beginSession(params: {
     readonly mailbox: string;
     readonly network: string;
     /** The message that the visitor wants to open, or empty. */
@@ -74,7 +77,7 @@ export interface FrontEndCalls extends RelayCall {
     /** The code from a message's link is for exactly this mailbox; the others are for any mailbox of the address. */
     readonly secret: 'password' | 'link-code' | 'address-code';
     /** The digest of the browser's current cookie, or empty. */
-    readonly before: string;
+    readonly previousBrowser: string;
   }): Promise<
     | SessionHandle
     | { readonly kind: 'wait'; readonly waitMs: number }
@@ -86,19 +89,23 @@ export interface FrontEndCalls extends RelayCall {
   /** Limits requests for a code or a new password. Takes the same time for every address. */
   countRequest(params: { readonly mailbox: string; readonly network: string }): Promise<CountedRequest>;
   /** Session `id` rejected the password. Starts one for the address's next mailbox, or returns null if there is none. */
-  next(params: { readonly id: string }): Promise<SessionHandle | { readonly kind: 'busy' } | null>;
+  tryNextMailbox(params: { readonly id: string }): Promise<SessionHandle | { readonly kind: 'busy' } | null>;
   /** Whether the message is in another mailbox of the address that is signed in to session `id`. */
-  isElsewhere(params: { readonly id: string; readonly item: string }): Promise<boolean>;
+  isInOtherMailbox(params: { readonly id: string; readonly item: string }): Promise<boolean>;
   /**
    * `browser` is the cookie's digest. Called for every request, since another front end process may have created the
    * session. Returns null if it has ended.
    */
   session(params: { readonly browser: string }): SessionHandle | null;
   /**
-   * The password was correct and the browser has a new cookie. `before` is the digest of its previous cookie, whose
-   * session ends, or empty.
+   * The password was correct and the browser has a new cookie. `previousBrowser` is the digest of its previous
+   * cookie, whose session ends, or empty.
    */
-  entered(params: { readonly id: string; readonly browser: string; readonly before: string }): void;
+  completeSignIn(params: {
+    readonly id: string;
+    readonly browser: string;
+    readonly previousBrowser: string;
+  }): void;
   /** The partner chose a language. */
   language(params: { readonly id: string; readonly language: Language }): void;
 }
@@ -107,27 +114,27 @@ export interface FrontEndCalls extends RelayCall {
 export interface FrontEndPort extends FrontEndCalls, VisitorCalls, SyncPort {
   start(params: Record<never, never>): FrontEndConfig & { readonly virtual: VirtualListeners };
   /** Takes the properties of the error. */
-  cannotOpen(fault: { readonly message: string }): void;
+  reportListenError(error: { readonly message: string }): void;
 }
 
 export type FrontEndParent = Client<FrontEndPort>;
 
 export const FRONT_END_METHODS: Methods<FrontEndPort> = {
   start: true,
-  cannotOpen: true,
+  reportListenError: true,
   sync: true,
   relay: true,
-  shared: true,
+  getSharedSettings: true,
   branding: true,
-  begin: true,
+  beginSession: true,
   link: true,
   countRequest: true,
-  next: true,
-  isElsewhere: true,
+  tryNextMailbox: true,
+  isInOtherMailbox: true,
   session: true,
-  entered: true,
+  completeSignIn: true,
   language: true,
-  visitorFolder: true,
+  createVisitorFolder: true,
   hasRoomForVisitor: true,
   sendForVisitor: true,
 };

@@ -11,13 +11,13 @@ import { startFrontEnd } from './server.ts';
 process.on('disconnect', () => process.exit(0));
 const parent = parentClient<FrontEndPort>(FRONT_END_METHODS);
 delegateSyncs(parent.sync);
-const start = await parent.start({});
+const config = await parent.start({});
 const log = createProcessLog('webmail-door');
-if (start.virtual.addresses.length > 0) extendListeners(start.virtual, log);
-await startFrontEnd(start, parent, log).catch(async (error: Error) => {
+if (config.virtual.addresses.length > 0) extendListeners(config.virtual, log);
+await startFrontEnd(config, parent, log).catch(async (error: Error) => {
   // For example, the port is in use. The parent tells the operator which setting is at fault.
-  await parent.cannotOpen({ ...error, message: error.message });
+  await parent.reportListenError({ ...error, message: error.message });
   process.exit(1);
 });
-await serveAcmeChallenges(start, log);
+await serveAcmeChallenges(config, log);
 process.send?.('ready');

@@ -42,17 +42,17 @@ export function serveCode(app: FastifyInstance, site: Site): void {
   }
 
   app.post('/send-code', async (request, reply) => {
-    const { typed, address } = readAddressField(request.body as URLSearchParams);
+    const { rawAddress, address } = readAddressField(request.body as URLSearchParams);
     const failure = await requestCode(request, address);
     if (!failure) {
       // A phone may reload the page when the user returns from the email, which must not send another code.
-      visitors.setCodeAddress(reply, typed);
+      visitors.setCodeAddress(reply, rawAddress);
       return reply.redirect('./code', 303);
     }
-    if (typed !== '' && typed === visitors.getCodeAddress(request))
-      return showCodeForm(request, reply, typed, failure);
+    if (rawAddress !== '' && rawAddress === visitors.getCodeAddress(request))
+      return showCodeForm(request, reply, rawAddress, failure);
     const offersCode = (await getSharedSettings(site))?.offersCodes;
-    const form = { address: typed, next: 'inbox', offersCode };
+    const form = { address: rawAddress, next: 'inbox', offersCode };
     return sendPage(
       reply,
       failure.status,
@@ -64,7 +64,7 @@ export function serveCode(app: FastifyInstance, site: Site): void {
 
   app.post('/code', async (request, reply) => {
     const fields = request.body as URLSearchParams;
-    const { typed, address } = readAddressField(fields);
+    const { rawAddress, address } = readAddressField(fields);
     const addressCode = (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX);
     const outcome = await attemptSignIn(site, request, reply, {
       address,
@@ -72,7 +72,7 @@ export function serveCode(app: FastifyInstance, site: Site): void {
       addressCode,
       next: 'inbox',
     });
-    if (typeof outcome !== 'string') return showCodeForm(request, reply, typed, outcome);
+    if (typeof outcome !== 'string') return showCodeForm(request, reply, rawAddress, outcome);
     visitors.setCodeAddress(reply, '');
     return reply.redirect(`./${outcome}`, 303);
   });

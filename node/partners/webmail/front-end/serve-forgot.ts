@@ -1,7 +1,7 @@
 /** "Forgot password?" for a visitor without a message's link, and the page on which the sender then issues a new password. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { forgotPage, requestedPage, resetPage } from '#node/partners/webmail/pages/forgot-pages.ts';
+import { forgotPage, passwordRequestedPage, resetPage } from '#node/partners/webmail/pages/forgot-pages.ts';
 import type { SignInError } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
@@ -23,9 +23,9 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
   });
 
   app.post('/forgot', async (request, reply) => {
-    const { typed, address } = readAddressField(request.body as URLSearchParams);
+    const { rawAddress, address } = readAddressField(request.body as URLSearchParams);
     const shared = await getSharedSettings(site);
-    const form = { address: typed, offersCode: shared?.offersCodes };
+    const form = { address: rawAddress, offersCode: shared?.offersCodes };
     const pageContext = await site.buildPageContext(request, 'forgot');
     const showError = (status: number, problem: SignInError): FastifyReply =>
       sendPage(reply, status, forgotPage(pageContext, form, problem));
@@ -34,11 +34,11 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
     if (waitMs > 0) return showError(429, { kind: 'tooOften', waitMs });
     const result = await callGateway(parent, shared, ASK_FOR_PASSWORD, { address });
     return result
-      ? sendPage(reply, 200, requestedPage(pageContext, form))
+      ? sendPage(reply, 200, passwordRequestedPage(pageContext, form))
       : showError(503, { kind: 'unavailable' });
   });
 
-  async function reset(
+  async function handleReset(
     request: FastifyRequest<{ Params: { token: string } }>,
     reply: FastifyReply,
   ): Promise<FastifyReply> {
@@ -49,8 +49,10 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
       ? shared && (await callGateway(parent, shared, RESET_PASSWORD, params))
       : ({ kind: 'expired' } as const);
     const sender = result && result.kind !== 'expired' ? result.sender : undefined;
-    const status = !result ? 503 : result.kind === 'expired' ? 404 : 200;
+    let status = 200;
+    if (!result) status = 503;
+    else if (result.kind === 'expired') status = 404;
     return sendPage(reply, status, resetPage(await site.buildPageContext(request, null, sender), result));
   }
-  app.route({ method: ['GET', 'POST'], url: `/${RESET_PATH}/:token`, handler: reset });
+  app.route({ method: ['GET', 'POST'], url: `/${RESET_PATH}/:token`, handler: handleReset });
 }

@@ -52,7 +52,7 @@ export function serveLinks(app: FastifyInstance, site: Site): void {
       if (isCrossSiteNavigation(request))
         return sendPage(reply, 200, redirectPage(view.pageContext, `m/${view.token}`));
       if (target.session === 'opens') return reply.redirect(`../letters/${target.item}`, 303);
-      return show(visit, null);
+      return showLinkPage(visit, null);
     }),
   );
 
@@ -60,12 +60,14 @@ export function serveLinks(app: FastifyInstance, site: Site): void {
     withLink(site, request, reply, async (visit) => {
       const fields = request.body as URLSearchParams;
       if (fields.has('ask')) return askSender(visit);
-      const requested = offeredMethod(visit, fields.get('send'));
+      const requested = findOfferedMethod(visit, fields.get('send'));
       if (requested) return sendCode(visit, requested);
-      if (fields.has('send')) return show(visit, null); // The page was out of date.
+      if (fields.has('send')) return showLinkPage(visit, null); // The page was out of date.
       const outcome = await signIn(visit, fields);
       if (outcome === null) return sendError(reply, 400);
-      return typeof outcome === 'string' ? reply.redirect(`../${outcome}`, 303) : show(visit, outcome);
+      return typeof outcome === 'string'
+        ? reply.redirect(`../${outcome}`, 303)
+        : showLinkPage(visit, outcome);
     }),
   );
 }
@@ -103,22 +105,23 @@ async function withLink(
   return respond({ site, request, reply, target, view });
 }
 
-function offeredMethod({ view }: Visit, name: unknown): CodeMethod | null {
+function findOfferedMethod({ view }: Visit, name: unknown): CodeMethod | null {
   const method = codeMethodSchema.safeParse(name).data;
   return method && view.codeMethods.includes(method) ? method : null;
 }
 
 /** The query selects the page, so a phone that reloads it after the user has read the SMS shows the same one. */
-function show(visit: Visit, failure: SignInFailure | null): FastifyReply {
+function showLinkPage(visit: Visit, failure: SignInFailure | null): FastifyReply {
   const { request, reply, view } = visit;
   const { status = 200, problem = null } = failure ?? {};
   const { code, to, forgot } = request.query;
-  const method = offeredMethod(visit, code);
+  const method = findOfferedMethod(visit, code);
   if (method) {
     const phone = typeof to === 'string' && MASKED_NUMBER.test(to) ? to : null;
     return sendPage(reply, status, codePage(view, { method, phone }, problem));
   }
-  return sendPage(reply, status, (forgot === undefined ? linkPage : linkForgotPage)(view, problem));
+  const render = forgot === undefined ? linkPage : linkForgotPage;
+  return sendPage(reply, status, render(view, problem));
 }
 
 async function sendCode(visit: Visit, method: CodeMethod): Promise<FastifyReply> {
@@ -131,17 +134,17 @@ async function sendCode(visit: Visit, method: CodeMethod): Promise<FastifyReply>
     item: visit.target.item,
   };
   const result = shared && (await callGateway(site.parent, shared, SEND_CODE, params));
-  if (!result) return show(visit, toSignInFailure('unavailable'));
+  if (!result) return showLinkPage(visit, toSignInFailure('unavailable'));
   if (result.kind === 'sent') {
     const query = new URLSearchParams({ code: method, ...(result.phone !== '' && { to: result.phone }) });
     return reply.redirect(`./${view.token}?${query}`, 303);
   }
   return result.kind === 'wait'
-    ? show(visit, { status: 429, problem: { kind: 'tooOften', waitMs: result.waitMs } })
-    : show(visit, { status: 503, problem: { kind: 'notSent' } });
+    ? showLinkPage(visit, { status: 429, problem: { kind: 'tooOften', waitMs: result.waitMs } })
+    : showLinkPage(visit, { status: 503, problem: { kind: 'notSent' } });
 }
 
-/** Returns the path to continue with, or null for a form that no page has. */
+/** Returns the path to continue with, or null for a malformed form. */
 async function signIn(visit: Visit, fields: URLSearchParams): Promise<string | SignInFailure | null> {
   const { site, request, reply, target, view } = visit;
   const { address, grant } = view.card;
@@ -149,7 +152,7 @@ async function signIn(visit: Visit, fields: URLSearchParams): Promise<string | S
   if (target.session === 'opens') return next;
   const password = fields.get('password')?.slice(0, PASSWORD_CHARS_MAX);
   if (password !== undefined) return attemptSignIn(site, request, reply, { address, password, next });
-  const method = offeredMethod(visit, request.query.code);
+  const method = findOfferedMethod(visit, request.query.code);
   if (!method) return target.hasTwoFactor ? toSignInFailure('hasTwoFactor') : null;
   const code = { grant, method, code: (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX) };
   const session = target.session === 'same' ? await site.getSession(request) : null;
@@ -164,7 +167,7 @@ async function askSender(visit: Visit): Promise<FastifyReply> {
   const shared = await getSharedSettings(site);
   const result = shared && (await callGateway(site.parent, shared, ASK_FOR_PASSWORD, { address, grant }));
   if (result?.isAsked) return sendPage(reply, 200, resetRequestedPage(view));
-  return show(
+  return showLinkPage(
     visit,
     result ? { status: 503, problem: { kind: 'notAsked' } } : toSignInFailure('unavailable'),
   );

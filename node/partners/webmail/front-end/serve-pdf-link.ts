@@ -26,17 +26,17 @@ import type { LinkTarget } from './front-end-calls.ts';
 import { attemptSignIn, PASSWORD_CHARS_MAX } from './sign-in.ts';
 import { getSharedSettings, type Site } from './site.ts';
 
-type Request = FastifyRequest<{ Params: { token: string }; Querystring: { forgot?: unknown } }>;
+type PdfLinkRequest = FastifyRequest<{ Params: { token: string }; Querystring: { forgot?: unknown } }>;
 
 export function servePdfLinks(app: FastifyInstance, site: Site): void {
-  const handler = (request: Request, reply: FastifyReply) => respond(site, request, reply);
+  const handler = (request: PdfLinkRequest, reply: FastifyReply) => respond(site, request, reply);
   app.route({ method: ['GET', 'POST'], url: `/${PDF_LINK_PATH}/:token`, handler });
 }
 
-const lookUpTarget = ({ parent, visitors }: Site, request: Request, token: string) =>
+const lookUpTarget = ({ parent, visitors }: Site, request: PdfLinkRequest, token: string) =>
   parent.link({ digest: linkDigest(token), browser: visitors.getBrowserDigest(request) });
 
-async function findAccountCopy(site: Site, request: Request, token: string | undefined) {
+async function findAccountCopy(site: Site, request: PdfLinkRequest, token: string | undefined) {
   const target = token === undefined ? null : await lookUpTarget(site, request, token);
   const card = token && target?.card && !target.isGone ? openCard(target.card, token) : null;
   if (!token || !target || !card) return null;
@@ -49,7 +49,7 @@ async function findAccountCopy(site: Site, request: Request, token: string | und
   return { token, target, address: card.address, codes, hasOwnPassword };
 }
 
-async function respond(site: Site, request: Request, reply: FastifyReply): Promise<FastifyReply> {
+async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply): Promise<FastifyReply> {
   const { token } = request.params;
   const path = LINK_TOKEN.test(token) ? `${PDF_LINK_PATH}/${token}` : null;
   const target = path === null ? null : await lookUpTarget(site, request, token);
@@ -71,8 +71,9 @@ async function respond(site: Site, request: Request, reply: FastifyReply): Promi
   const fields = request.body as URLSearchParams;
   if (fields.has('ask')) {
     const shared = await getSharedSettings(site);
-    const isAsked = shared && (await callGateway(site.parent, shared, ASK_PDF_SENDER, { proof: card.proof }));
-    return isAsked
+    const wasSenderNotified =
+      shared && (await callGateway(site.parent, shared, ASK_PDF_SENDER, { proof: card.proof }));
+    return wasSenderNotified
       ? sendPage(
           reply,
           200,
@@ -87,10 +88,10 @@ async function respond(site: Site, request: Request, reply: FastifyReply): Promi
   const signInToAccount = account?.hasOwnPassword ? () => attempt(account.address, account.target) : null;
   // The likelier one comes first, because a failure counts against its mailbox.
   const looksGenerated = !card.isNumeric || /^[\d\s-]+$/.test(password);
-  const [first, second] =
+  const [firstAttempt, fallbackAttempt] =
     signInToAccount && !looksGenerated ? [signInToAccount, null] : [signInToPdf, signInToAccount];
-  const outcome = await first();
-  const finalOutcome = typeof outcome === 'string' || !second ? outcome : await second();
+  const outcome = await firstAttempt();
+  const finalOutcome = typeof outcome === 'string' || !fallbackAttempt ? outcome : await fallbackAttempt();
   if (typeof finalOutcome === 'string') return reply.redirect(`../${finalOutcome}`, 303);
   const { status, problem } =
     typeof outcome !== 'string' && finalOutcome.problem.kind === 'wrong' ? outcome : finalOutcome;

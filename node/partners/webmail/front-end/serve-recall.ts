@@ -39,7 +39,7 @@ export function serveRecall(
     const fields = isChange ? parseChange(request.body as URLSearchParams) : {};
     const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
     if (!params.success) return sendError(reply, 400);
-    const shared = await parent.shared({});
+    const shared = await parent.getSharedSettings({});
     const result = shared && (await callGateway(parent, shared, RECALL_PAGE, params.data));
     const path = `recall/${token}`;
     if (result?.kind !== 'message') {

@@ -85,7 +85,7 @@ const ASSET_MAX_AGE_SECONDS = 3600;
 const PDF_SIGN_IN_PATH = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
 /** Only paths on this server, never another host. */
 const NEXT_PATH = /^(?:inbox|sent|account|letters\/[A-Za-z0-9._-]{1,250})$/;
-const linkedItem = (path: string): string | null =>
+const parseLinkedItem = (path: string): string | null =>
   NEXT_PATH.test(path) ? (/^letters\/(.+)$/.exec(path)?.[1] ?? null) : null;
 const ACCOUNT_PATH = /^(?:password|account(?:\/[a-z-]{1,20})?|second|forgot|code|[mp]\/[A-Za-z0-9]{20})$/;
 
@@ -162,10 +162,10 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const fields = request.body as URLSearchParams;
-    const { typed, address } = readAddressField(fields);
+    const { rawAddress, address } = readAddressField(fields);
     const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
     const requestedPath = fields.get('next') ?? '';
-    const form = { address: typed, next: NEXT_PATH.test(requestedPath) ? requestedPath : 'inbox' };
+    const form = { address: rawAddress, next: NEXT_PATH.test(requestedPath) ? requestedPath : 'inbox' };
     const isInvited = fields.has('invited');
     const outcome = await attemptSignIn(site, request, reply, {
       address,
@@ -274,8 +274,8 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
           return returnUnsentText(request, reply, await buildPageContext(request, null));
         }
         const next = requestPath(request).slice(1);
-        const item = request.method === 'GET' ? linkedItem(next) : null;
-        if (item !== null && (await parent.isElsewhere({ id: session.id, item })))
+        const item = request.method === 'GET' ? parseLinkedItem(next) : null;
+        if (item !== null && (await parent.isInOtherMailbox({ id: session.id, item })))
           return showSignIn(request, reply, { address: '', next }, 200, { kind: 'otherMailbox' });
         const isRelayed = await proxyRequest(session, getLanguage(request), request, reply);
         return isRelayed ? reply : serveAnonymous(request, reply);

@@ -10,8 +10,9 @@ import { getSharedSettings, type Site } from './site.ts';
 import { deriveMailboxName, networkDigest } from './visitor.ts';
 
 export const PASSWORD_CHARS_MAX = 1000;
+const USER_AGENT_CHARS_MAX = 500;
 
-type SessionStartResult = Awaited<ReturnType<FrontEndCalls['begin']>>;
+type SessionStartResult = Awaited<ReturnType<FrontEndCalls['beginSession']>>;
 
 export interface SignInFailure {
   readonly status: number;
@@ -33,16 +34,17 @@ export async function attemptSignIn(
 ): Promise<string | SignInFailure> {
   const { parent, visitors } = site;
   const { address, code, addressCode, next } = form;
-  const secret = code ? 'link-code' : addressCode === undefined ? 'password' : 'address-code';
+  const addressSecret = addressCode === undefined ? 'password' : 'address-code';
+  const secret = code ? 'link-code' : addressSecret;
   const shared = await getSharedSettings(site);
   if (!shared) return { status: 503, problem: { kind: 'notReady' } };
-  const before = visitors.getBrowserDigest(request);
-  let started: SessionStartResult | null = await parent.begin({
+  const previousBrowser = visitors.getBrowserDigest(request);
+  let started: SessionStartResult | null = await parent.beginSession({
     mailbox: code?.grant.mailbox ?? deriveMailboxName(address, shared.nameKey),
     network: networkDigest(request.ip, shared.nameKey),
     item: /^letters\/(.+)$/.exec(next)?.[1] ?? '',
     secret,
-    before,
+    previousBrowser,
   });
   let refusal: SignInRefusal = 'wrong';
   while (started?.kind === 'begun') {
@@ -50,17 +52,17 @@ export async function attemptSignIn(
     const result = await callSession(started, 'open', {
       ...form,
       language: visitors.getLanguage(request),
-      browser: (request.headers['user-agent'] ?? '').slice(0, 500),
+      browser: (request.headers['user-agent'] ?? '').slice(0, USER_AGENT_CHARS_MAX),
       peer: request.ip,
     });
     if (result === 'complete' || result === 'secondFactor') {
       const origin = MAILBOX_NAME.test(address) ? address : link;
-      const browser = visitors.setBrowser(reply, randomBytes(32).toString('base64url'), origin);
-      await parent.entered({ id, browser, before });
+      const browser = visitors.setSessionCookie(reply, randomBytes(32).toString('base64url'), origin);
+      await parent.completeSignIn({ id, browser, previousBrowser });
       return result === 'complete' ? next : 'second';
     }
     if (result !== 'wrong') refusal = result;
-    started = await parent.next({ id });
+    started = await parent.tryNextMailbox({ id });
   }
   if (started === null) return toSignInFailure(refusal);
   if (started.kind !== 'wait') return { status: 503, problem: started };

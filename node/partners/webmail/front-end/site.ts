@@ -13,7 +13,7 @@ export interface Site {
 }
 
 /** Returns null if no gateway has connected yet. */
-export const getSharedSettings = ({ parent }: Pick<Site, 'parent'>) => parent.shared({});
+export const getSharedSettings = ({ parent }: Pick<Site, 'parent'>) => parent.getSharedSettings({});
 
 /** Counts a request for a code or a new password against the address and the visitor's network. */
 export const countRequest = (

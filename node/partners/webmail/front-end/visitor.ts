@@ -21,7 +21,7 @@ export interface Visitors {
   /** The token of the link with which a code signed this browser in, even if its session has ended; otherwise empty. */
   getLinkToken(request: FastifyRequest): string;
   /** Returns the cookie's digest. `origin` is a PDF's mailbox, a link's token, or empty. */
-  setBrowser(reply: FastifyReply, token: string, origin: string): string;
+  setSessionCookie(reply: FastifyReply, token: string, origin: string): string;
   clearSession(reply: FastifyReply): void;
   /** The address for which this browser has requested a code, or empty. */
   getCodeAddress(request: FastifyRequest): string;
@@ -34,27 +34,27 @@ const hashToken = (token: string): string => createHash('sha256').update(token).
 
 export function createVisitors(isTls: boolean): Visitors {
   const { hostPrefix, setForSession, setForYear, remove } = createCookieWriter(isTls);
-  const name = `${hostPrefix}sealgate-mailbox`;
-  const addressCookie = `${name}-address`;
+  const sessionCookie = `${hostPrefix}sealgate-mailbox`;
+  const addressCookie = `${sessionCookie}-address`;
   return {
     getBrowserDigest(request) {
-      const token = getCookie(request, name);
+      const token = getCookie(request, sessionCookie);
       return token === null ? '' : hashToken(token);
     },
     getPdfMailbox(request) {
-      const [, mailbox = ''] = getCookie(request, name)?.split('.') ?? [];
+      const [, mailbox = ''] = getCookie(request, sessionCookie)?.split('.') ?? [];
       return MAILBOX_NAME.test(mailbox) ? mailbox : '';
     },
     getLinkToken(request) {
-      const [, token = ''] = getCookie(request, name)?.split('.') ?? [];
+      const [, token = ''] = getCookie(request, sessionCookie)?.split('.') ?? [];
       return LINK_TOKEN.test(token) ? token : '';
     },
-    setBrowser(reply, random, origin) {
+    setSessionCookie(reply, random, origin) {
       const token = origin === '' ? random : `${random}.${origin}`;
-      setForSession(reply, name, token);
+      setForSession(reply, sessionCookie, token);
       return hashToken(token);
     },
-    clearSession: (reply) => remove(reply, name),
+    clearSession: (reply) => remove(reply, sessionCookie),
     getCodeAddress: (request) =>
       Buffer.from(getCookie(request, addressCookie) ?? '', 'base64url')
         .toString()
@@ -75,18 +75,18 @@ const keyedDigest = (nameKey: string, text: string): string =>
   createHmac('sha256', Buffer.from(nameKey, 'base64url')).update(text).digest('hex').slice(0, NAME_DIGITS);
 
 /** Accounts use the canonical form: users type `müller.example`, while messages have `xn--mller-kva.example` (RFC 5890). */
-export function canonicalAddress(typed: string): string {
-  const parsed = parseMailbox(typed);
-  return parsed.ok ? parsed.address.text : typed;
+export function canonicalAddress(rawAddress: string): string {
+  const parsed = parseMailbox(rawAddress);
+  return parsed.ok ? parsed.address.text : rawAddress;
 }
 
 /** A form's address, as typed and in canonical form. */
 export function readAddressField(fields: URLSearchParams): {
-  readonly typed: string;
+  readonly rawAddress: string;
   readonly address: string;
 } {
-  const typed = (fields.get('address') ?? '').trim().slice(0, ADDRESS_CHARS_MAX);
-  return { typed, address: canonicalAddress(typed).slice(0, ADDRESS_CHARS_MAX) };
+  const rawAddress = (fields.get('address') ?? '').trim().slice(0, ADDRESS_CHARS_MAX);
+  return { rawAddress, address: canonicalAddress(rawAddress).slice(0, ADDRESS_CHARS_MAX) };
 }
 
 /** Derives the mailbox name from an address. The address cannot be recovered from the name. */

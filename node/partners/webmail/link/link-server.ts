@@ -29,7 +29,7 @@ import {
   sharedSettingsSchema,
 } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
-import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
+import { StoreFullError } from '#node/partners/webmail/store/item-files.ts';
 import { isReadableBy, keyPrefix } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
@@ -52,11 +52,11 @@ class DeliveryError extends Error {
 export async function readDelivery(
   body: Readable,
 ): Promise<{ readonly delivery: Delivery | AccessChangeDelivery; readonly rest: AsyncIterable<Uint8Array> }> {
-  const pieces = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+  const chunks = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   let buffered: Buffer = Buffer.alloc(0);
   const bufferAtLeast = async (bytes: number): Promise<void> => {
     while (buffered.length < bytes) {
-      const next = await pieces.next();
+      const next = await chunks.next();
       if (next.done) throw new DeliveryError('truncated delivery');
       buffered = Buffer.concat([buffered, next.value]);
     }
@@ -69,12 +69,12 @@ export async function readDelivery(
     .or(accessChangeSchema)
     .safeParse(parseJsonOrNull(buffered.subarray(4, 4 + jsonBytes).toString('utf8')));
   if (!parsed.success) throw new DeliveryError('malformed delivery');
-  return { delivery: parsed.data, rest: remainingChunks(buffered.subarray(4 + jsonBytes), pieces) };
+  return { delivery: parsed.data, rest: remainingChunks(buffered.subarray(4 + jsonBytes), chunks) };
 }
 
-async function* remainingChunks(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
+async function* remainingChunks(first: Buffer, chunks: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
   if (first.length > 0) yield first;
-  for (let next = await pieces.next(); !next.done; next = await pieces.next()) yield next.value;
+  for (let next = await chunks.next(); !next.done; next = await chunks.next()) yield next.value;
 }
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
@@ -97,7 +97,7 @@ export interface LinkDeps extends SubmissionsDeps {
   readonly identity: TlsIdentity;
   readonly pairing: Pairing;
   readonly hosts: Pick<HostStore, 'installedDigest' | 'save'>;
-  readonly failed: FailedSignIns;
+  readonly failedSignIns: FailedSignIns;
   readonly changeAccess: ChangeAccess;
   readonly time: GatewayTime;
   readonly onSettings: (settings: SharedSettings) => void;
@@ -135,7 +135,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const defaultStatus = error instanceof z.ZodError || error instanceof SyntaxError ? 400 : 500;
-    const status = error instanceof StoreFull ? 507 : (error.statusCode ?? defaultStatus);
+    const status = error instanceof StoreFullError ? 507 : (error.statusCode ?? defaultStatus);
     if (status >= 500)
       log.error({ error: error.message, route: request.routeOptions.url }, 'gateway request failed');
     return reply.code(status).type('text/plain').send(`${error.message}\n`);
@@ -183,7 +183,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
   });
 
   serveSubmissions(app, deps);
-  serveReplication(app, store, deps.sweep, deps.failed);
+  serveReplication(app, store, deps.sweep, deps.failedSignIns);
   await app.listen({ host: deps.address, port: deps.port });
   return { stop: () => app.close() };
 }
@@ -205,7 +205,7 @@ async function storeMessage(
   content: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   await store.putItem(mailbox, { ...item, version: 1, sealedTo: keyPrefix(publicKey) }, content);
-  const owner = await store.mailbox(mailbox);
-  const stored = await store.item(mailbox, item.name);
+  const owner = await store.getMailbox(mailbox);
+  const stored = await store.getItem(mailbox, item.name);
   if (owner && stored && !isReadableBy(owner, stored)) await store.dropUnreadable(mailbox, stored);
 }

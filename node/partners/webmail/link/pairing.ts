@@ -17,7 +17,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;
 const TOKEN_LIFETIME_MS = DAY_MS;
-const NEVER = Number.MAX_SAFE_INTEGER;
+const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER;
 
 const tokenSchema = z.object({
   v: z.literal(1),
@@ -50,22 +50,22 @@ const hashSecret = (secret: string): string => createHash('sha256').update(secre
 const tokenFile = (folder: string): string => join(folder, 'token.json');
 
 /** Issues a new token, invalidating any earlier one. */
-export function newToken(
+export function issuePairingToken(
   folder: string,
   endpoint: { readonly host: string; readonly port: number; readonly fingerprint: string },
   { nowMs, forNewOwner = false }: { readonly nowMs: number; readonly forNewOwner?: boolean },
 ): string {
-  const secret = newSecret(folder, { untilMs: nowMs + TOKEN_LIFETIME_MS, forNewOwner });
+  const secret = issueSecret(folder, { untilMs: nowMs + TOKEN_LIFETIME_MS, forNewOwner });
   return formatPairingToken({ ...endpoint, secret });
 }
 
 /** Issues the secret of a token, invalidating any earlier one. */
-function newSecret(
+function issueSecret(
   folder: string,
-  terms: { readonly untilMs: number; readonly forNewOwner: boolean },
+  options: { readonly untilMs: number; readonly forNewOwner: boolean },
 ): string {
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
-  const token = { v: 1, secretSha256: hashSecret(secret), ...terms };
+  const token = { v: 1, secretSha256: hashSecret(secret), ...options };
   // Group-readable, since it holds only a digest and the CLI cannot tell whether a backup reads this folder through an
   // ACL.
   writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
@@ -74,18 +74,18 @@ function newSecret(
 
 /** The secret of a built-in server does not expire, because its gateway may be unable to record it for a long time. */
 export const newBuiltInSecret = (folder: string): string =>
-  newSecret(folder, { untilMs: NEVER, forNewOwner: true });
+  issueSecret(folder, { untilMs: NEVER_EXPIRES, forNewOwner: true });
 
 /** Whether the last secret was issued by a built-in server, and not as a token for an operator. */
 export const hasBuiltInSecret = (folder: string): boolean =>
-  readJsonFile(tokenFile(folder), tokenSchema)?.untilMs === NEVER;
+  readJsonFile(tokenFile(folder), tokenSchema)?.untilMs === NEVER_EXPIRES;
 
 export function openPairing(folder: string, nowMs: () => number): Pairing {
   const path = join(folder, 'owner.json');
   const text = readTextIfExists(path);
   let currentOwner: Owner | null = text === null ? null : ownerSchema.parse(JSON.parse(text));
 
-  function matchingToken(secret: string): z.infer<typeof tokenSchema> | null {
+  function findMatchingToken(secret: string): z.infer<typeof tokenSchema> | null {
     const tokenJson = readTextIfExists(tokenFile(folder));
     const token = tokenJson === null ? null : tokenSchema.parse(JSON.parse(tokenJson));
     if (!token || nowMs() > token.untilMs) return null;
@@ -97,7 +97,7 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
   return {
     pair(certificate, secret, owner) {
       if (currentOwner?.certificate === certificate) return 'known';
-      const token = matchingToken(secret);
+      const token = findMatchingToken(secret);
       if (!token) return 'no-token';
       if (currentOwner && currentOwner.owner !== owner && !token.forNewOwner) return 'other-owner';
       const next: Owner = { v: 1, owner, certificate };
@@ -107,7 +107,7 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
       return 'paired';
     },
     isKnown: (certificate) => currentOwner?.certificate === certificate,
-    isRedeemable: (secret) => matchingToken(secret) !== null,
+    isRedeemable: (secret) => findMatchingToken(secret) !== null,
     get hasOwner() {
       return currentOwner !== null;
     },

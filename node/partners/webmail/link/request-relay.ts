@@ -1,4 +1,5 @@
-/** Holds encrypted requests in memory until a gateway responds. Each request goes to one gateway, at most once. */
+/** Holds encrypted requests in memory until a gateway responds. Each request goes to one gateway, at most once.
+ * A `box` is an encrypted request or response. */
 import { randomBytes } from 'node:crypto';
 import { type RelayCall, sealedBoxSchema } from '#node/partners/webmail/protocol/gateway-request.ts';
 
@@ -37,7 +38,10 @@ export function createRequestRelay(isGatewayConnected: () => boolean): RequestRe
         const timer = setTimeout(finish, RESPONSE_TIMEOUT_MS, null).unref();
         pending.set(id, finish);
         unassigned.set(id, { box, forStandby });
-        if (forStandby) setTimeout(() => unassigned.has(id) && finish(null), STANDBY_TIMEOUT_MS).unref();
+        if (forStandby)
+          setTimeout(() => {
+            if (unassigned.has(id)) finish(null);
+          }, STANDBY_TIMEOUT_MS).unref();
         for (const notify of listeners) notify();
       });
     },

@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { DELIVERY_BYTES_MAX, ITEM_NAME, MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
-import { leaseRequestSchema, seenRequestSchema } from '#node/partners/webmail/protocol/link-port.ts';
+import { cursorRequestSchema, leaseRequestSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import { type FailedSignIns, failuresSchema } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { itemRowSchema, mailboxRowSchema } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
@@ -28,7 +28,7 @@ const rowsSchema = z.strictObject({
 export function serveReplication(
   app: FastifyInstance,
   store: MailboxStore,
-  sweep: Pick<Sweep, 'lost'>,
+  sweep: Pick<Sweep, 'listLost'>,
   failedSignIns: FailedSignIns,
 ): void {
   let lease = { holder: '', untilMs: 0 };
@@ -41,19 +41,19 @@ export function serveReplication(
   });
 
   serveRoute(app, 'changes', async ({ query }) => ({
-    changes: await store.changes(z.coerce.number().nonnegative().parse(query.after), CHANGES_MAX),
+    changes: await store.listChanges(z.coerce.number().nonnegative().parse(query.after), CHANGES_MAX),
   }));
 
   /** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
   async function merge(key: string, row: unknown): Promise<string[]> {
     const [, kind, mailbox = ''] = ROW_KEY.exec(key) ?? [];
     if (kind === 'mailbox') {
-      const owner = mailboxRowSchema.parse(row);
-      if (owner.record.mailbox === mailbox) await store.mergeMailbox(owner);
+      const mailboxRow = mailboxRowSchema.parse(row);
+      if (mailboxRow.record.mailbox === mailbox) await store.mergeMailbox(mailboxRow);
       return [];
     }
     const item = itemRowSchema.parse(row);
-    if (store.needsContent(mailbox, await store.item(mailbox, item.name), item)) return [key];
+    if (store.needsContent(mailbox, await store.getItem(mailbox, item.name), item)) return [key];
     await store.mergeItem(mailbox, item);
     return [];
   }
@@ -64,7 +64,8 @@ export function serveReplication(
   });
 
   serveRoute(app, 'getItem', async ({ params: { mailbox, name } }, reply) => {
-    const item = MAILBOX_NAME.test(mailbox) && ITEM_NAME.test(name) ? await store.item(mailbox, name) : null;
+    const item =
+      MAILBOX_NAME.test(mailbox) && ITEM_NAME.test(name) ? await store.getItem(mailbox, name) : null;
     if (!item || !store.files.exists(mailbox, item)) return reply.code(404).send();
     const path = store.filePath(mailbox, item);
     reply.header('content-length', statSync(path).size);
@@ -84,24 +85,24 @@ export function serveReplication(
   );
 
   serveRoute(app, 'failedSignIns', async ({ query }) =>
-    failedSignIns.since(z.string().default('').parse(query.after)),
+    failedSignIns.listSince(z.string().default('').parse(query.after)),
   );
   serveRoute(app, 'mergeFailedSignIns', async ({ body }, reply) => {
     failedSignIns.merge(failuresSchema.parse(body), Date.now());
     return reply.code(204).send();
   });
 
-  serveRoute(app, 'getSeen', async ({ params }) => ({
+  serveRoute(app, 'getReplicationCursor', async ({ params }) => ({
     number: await store.getReplicationCursor(params.store),
   }));
-  serveRoute(app, 'putSeen', async ({ params, body }, reply) => {
-    await store.setReplicationCursor(params.store, seenRequestSchema.parse(body).number);
+  serveRoute(app, 'putReplicationCursor', async ({ params, body }, reply) => {
+    await store.setReplicationCursor(params.store, cursorRequestSchema.parse(body).number);
     return reply.code(204).send();
   });
 
-  serveRoute(app, 'lostRows', async () => ({
+  serveRoute(app, 'listLostRows', async () => ({
     rows: sweep
-      .lost()
+      .listLost()
       .slice(0, CHANGES_MAX)
       .map(({ mailbox, row }) => ({ key: `item/${mailbox}/${row.name}`, row })),
   }));

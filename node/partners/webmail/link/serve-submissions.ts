@@ -24,16 +24,16 @@ export interface SubmissionsDeps {
   readonly store: MailboxStore;
   readonly outbox: Outbox;
   readonly requests: RequestRelay;
-  readonly sweep: Pick<Sweep, 'lost'>;
+  readonly sweep: Pick<Sweep, 'listLost'>;
   readonly freeBytesMin: number;
   /** When the public site's certificate expires, or null if this server has none. */
-  readonly pageEndsAtMs: () => number | null;
+  readonly getCertificateExpiryMs: () => number | null;
   readonly hosts: Pick<HostStore, 'installedDigest'>;
 }
 
 export function serveSubmissions(
   app: FastifyInstance,
-  { store, outbox, requests, sweep, freeBytesMin, pageEndsAtMs, hosts }: SubmissionsDeps,
+  { store, outbox, requests, sweep, freeBytesMin, getCertificateExpiryMs, hosts }: SubmissionsDeps,
 ): void {
   let outboxChanges = 0;
   outbox.onPut(() => {
@@ -43,10 +43,10 @@ export function serveSubmissions(
   const currentCursor = (): string =>
     `${store.id} ${startedAtMs} ${store.lastChangeNumber} ${outboxChanges} ${hosts.installedDigest() ?? ''}`;
 
-  function pollResponse(): PollResponse {
+  function buildPollResponse(): PollResponse {
     const submissions = outbox.list();
     const { freeBytes } = store.files;
-    const endsAtMs = pageEndsAtMs();
+    const certificateExpiryMs = getCertificateExpiryMs();
     return {
       mark: currentCursor(),
       store: store.id,
@@ -58,9 +58,9 @@ export function serveSubmissions(
         freeBytes,
         freeBytesMin,
         hostsDigest: hosts.installedDigest(),
-        ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
+        ...(certificateExpiryMs !== null && { pageEndsAtMs: certificateExpiryMs }),
       },
-      lost: sweep.lost().length,
+      lost: sweep.listLost().length,
       features: [...WEBMAIL_FEATURES],
     };
   }
@@ -92,10 +92,10 @@ export function serveSubmissions(
     if (cursor === currentCursor() && !hasRequests()) {
       await waitForChange(cursor, reply);
       // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
-      return pollResponse();
+      return buildPollResponse();
     }
     if (isStandby && hasRequests()) await sleep(STANDBY_MS);
-    return { ...pollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
+    return { ...buildPollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
   });
   serveRoute(app, 'respond', async ({ params, body }, reply) => {
     requests.respond(params.id, relayedResponseSchema.parse(body).box);

@@ -1,11 +1,11 @@
 /** The response headers for an attachment. The browser either downloads it, or shows it isolated from the mailbox. */
 import { lookup } from 'mrmime';
 
-const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,80}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,80}$/;
+const MEDIA_TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,80}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,80}$/;
 /** Generic types, for which the file extension is a better guide. */
 const GENERIC_TYPE =
   /^(?:application\/(?:octet-stream|x-download|download|force-download|binary)|text\/plain)$/;
-const PICTURE = /^image\/(?:jpeg|png|gif|webp|avif|bmp)$/;
+const IMAGE_TYPE = /^image\/(?:jpeg|png|gif|webp|avif|bmp)$/;
 const PDF = 'application/pdf';
 const FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src 'self'";
 
@@ -16,14 +16,14 @@ interface NamedFile {
 
 function effectiveType({ name, type }: NamedFile): string {
   const declared = type.toLowerCase().replace(/^image\/p?jpg$|^image\/pjpeg$/, 'image/jpeg');
-  if (TYPE.test(declared) && !GENERIC_TYPE.test(declared)) return declared;
-  return lookup(name) ?? (TYPE.test(declared) ? declared : 'application/octet-stream');
+  if (MEDIA_TYPE.test(declared) && !GENERIC_TYPE.test(declared)) return declared;
+  return lookup(name) ?? (MEDIA_TYPE.test(declared) ? declared : 'application/octet-stream');
 }
 
 /** No other type is shown inline, since it could be a web page. */
 export const isViewable = (file: NamedFile): boolean => {
   const type = effectiveType(file);
-  return PICTURE.test(type) || type === PDF;
+  return IMAGE_TYPE.test(type) || type === PDF;
 };
 
 export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<string, string> {
@@ -40,13 +40,13 @@ export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<strin
 
 /** RFC 6266 §4.3 and appendix D: an ASCII name for old clients, then the exact one (RFC 8187 §3.2). */
 function formatContentDisposition(name: string, kind: 'inline' | 'attachment'): string {
-  const plain = name
+  const asciiName = name
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
     .replace(/[^\x20-\x7e]|["\\%]/gu, '_');
-  const exact = encodeURIComponent(name.toWellFormed()).replace(
+  const encodedName = encodeURIComponent(name.toWellFormed()).replace(
     /['()*]/g,
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
-  return `${kind}; filename="${plain}"; filename*=UTF-8''${exact}`;
+  return `${kind}; filename="${asciiName}"; filename*=UTF-8''${encodedName}`;
 }

@@ -2,8 +2,8 @@
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 
 export interface ItemCalls {
-  /** Those that the session's methods open, unordered. */
-  items(params: Record<never, never>): Promise<readonly ItemRow[]>;
+  /** The items that the session's sign-in methods give access to, unordered. */
+  listItems(params: Record<never, never>): Promise<readonly ItemRow[]>;
   /** Flags a message as read, answered or deleted. False if there is no such message; its sender may just have recalled it. */
-  mark(params: { readonly name: string; readonly what: 'read' | 'answered' | 'gone' }): Promise<boolean>;
+  setFlag(params: { readonly name: string; readonly flag: 'read' | 'answered' | 'gone' }): Promise<boolean>;
 }

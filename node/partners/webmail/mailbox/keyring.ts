@@ -1,8 +1,8 @@
-/** The sign-in methods that a session has proved, and the mailbox keys that came with them. */
+/** The sign-in methods that a session has completed, and the mailbox keys that came with them. */
 import type { KeyObject } from 'node:crypto';
 import { SIGN_IN_METHODS, type SignInMethod, weakestSignIn } from '#domain/policy/sign-in-methods.ts';
 import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
-import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
 /** The methods that open an item, and the raw X25519 key that it is sealed to. */
 export interface Sealing {
@@ -11,18 +11,19 @@ export interface Sealing {
 }
 
 export class Keyring {
-  readonly #proved = new Set<SignInMethod>();
+  readonly #verifiedMethods = new Set<SignInMethod>();
   readonly #keys = new Map<SignInMethod, KeyObject>();
 
-  /** `privateKey` is in PKCS#8. `inheritedMethods` were proved in the session that this one replaces. */
+  /** `privateKey` is in PKCS#8. `inheritedMethods` were verified in the session that this one replaces. */
   add(method: SignInMethod, privateKey: Buffer, inheritedMethods: readonly SignInMethod[] = []): void {
     for (const [weaker, key] of deriveSignInKeys(method, privateKey))
-      this.#keys.set(weaker, boxPrivateKey(key));
-    for (const proved of [method, ...inheritedMethods]) if (this.#keys.has(proved)) this.#proved.add(proved);
+      this.#keys.set(weaker, importBoxPrivateKey(key));
+    for (const verified of [method, ...inheritedMethods])
+      if (this.#keys.has(verified)) this.#verifiedMethods.add(verified);
   }
 
   has(method: SignInMethod): boolean {
-    return this.#proved.has(method);
+    return this.#verifiedMethods.has(method);
   }
 
   /** Strongest first. */
@@ -45,10 +46,10 @@ export class Keyring {
    * How to seal what the user writes. A method that is weaker than the one used to sign in does not open it, nor does one that the
    * original message does not allow.
    */
-  sealing(original: readonly SignInMethod[] = SIGN_IN_METHODS): Sealing {
+  getSealing(original: readonly SignInMethod[] = SIGN_IN_METHODS): Sealing {
     const allowed = SIGN_IN_METHODS.filter((method) => original.includes(method));
     const signIn = allowed.slice(0, allowed.findIndex((method) => this.has(method)) + 1);
     if (signIn.length === 0) throw new Error('the session cannot open the original');
-    return { signIn, publicKey: rawPublicKey(this.getKey(weakestSignIn(signIn))) };
+    return { signIn, publicKey: exportRawPublicKey(this.getKey(weakestSignIn(signIn))) };
   }
 }

@@ -11,16 +11,16 @@ export function safeLinkTarget(href: string): string | null {
 }
 
 /** The target's host or email address, or null if the link text already shows it. */
-export function targetNote(target: string, linkText: string): string | null {
+export function describeHiddenTarget(target: string, linkText: string): string | null {
   const visibleText = linkText.toLowerCase().replace(/\s+/g, '');
   if (visibleText === '') return null; // An image link, whose title shows the target.
   const { protocol, hostname, pathname } = new URL(target);
   if (protocol === 'tel:') return null;
   const destination = protocol === 'mailto:' ? tryDecodeUri(pathname) : hostname.replace(/^www\./, '');
-  const isNamed = new RegExp(
+  const destinationPattern = new RegExp(
     `(?:^|[^\\w.@-])(?:www\\.)?${escapeRegExp(destination.toLowerCase())}(?![\\w-]|\\.\\w)`,
   );
-  return destination === '' || isNamed.test(visibleText) ? null : destination;
+  return destination === '' || destinationPattern.test(visibleText) ? null : destination;
 }
 
 const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');

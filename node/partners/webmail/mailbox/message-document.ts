@@ -7,7 +7,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
-type Pieces = readonly (string | MimeEntity)[];
+type DocumentParts = readonly (string | MimeEntity)[];
 
 /** The default style sheet. A message that specifies colours is assumed to expect a white background. */
 const STYLE = `
@@ -34,11 +34,11 @@ const DARK_STYLE = `
 export interface MessageDocument {
   readonly title: string;
   readonly language: string;
-  readonly pieces: Pieces;
+  readonly pieces: DocumentParts;
   readonly canBeDark: boolean;
 }
 
-export function* documentBytes(octets: Octets, document: MessageDocument): Generator<Uint8Array> {
+export function* encodeDocument(octets: Octets, document: MessageDocument): Generator<Uint8Array> {
   const { title, language, pieces, canBeDark } = document;
   const head =
     `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +

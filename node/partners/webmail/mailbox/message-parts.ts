@@ -19,13 +19,13 @@ import {
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type AttachedFile, collectAttachedFiles } from '#node/formats/pdf/attach.ts';
-import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
+import { buildForwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
 import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
 export const listMessageFiles = (
   { octets, entity, content }: ParsedMessage,
-  { cutTexts: truncatedTexts }: Pick<MessageParts, 'cutTexts'>,
+  { truncatedTexts }: Pick<MessageParts, 'truncatedTexts'>,
   language: Language,
 ): readonly AttachedFile[] =>
   collectAttachedFiles(
@@ -38,7 +38,7 @@ export const listMessageFiles = (
 /** The positions in `listMessageFiles` of the inline images that the text shows, such as the logo of a signature. */
 export function findEmbeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
   const attached = new Set(content.attachments.map(({ entity }) => entity));
-  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.clean.pictures] : [])));
+  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.sanitised.pictures] : [])));
   const inline = collectPictures(content).filter((picture) => !attached.has(picture));
   return new Set(
     inline.flatMap((picture, i) => (shown.has(picture) ? [content.attachments.length + i] : [])),
@@ -56,18 +56,18 @@ const collectPictures = ({ pictures, displayed }: MessageContent): MimeEntity[] 
   ...displayed.flatMap((part) => (part.kind === 'mail' ? collectPictures(part.content) : [])),
 ];
 
-type Rows = readonly (readonly [string, string])[];
+type LabelledRows = readonly (readonly [string, string])[];
 
 export type MessagePart =
   | { readonly kind: 'text'; readonly lines: readonly TextLine[] }
-  | { readonly kind: 'html'; readonly clean: SanitisedHtml }
+  | { readonly kind: 'html'; readonly sanitised: SanitisedHtml }
   | { readonly kind: 'picture'; readonly entity: MimeEntity }
-  | { readonly kind: 'invitation'; readonly rows: Rows }
-  | { readonly kind: 'forwarded'; readonly subject: string; readonly rows: Rows };
+  | { readonly kind: 'invitation'; readonly rows: LabelledRows }
+  | { readonly kind: 'forwarded'; readonly subject: string; readonly rows: LabelledRows };
 
 export interface MessageParts {
   readonly parts: readonly MessagePart[];
-  readonly cutTexts: readonly MimeEntity[];
+  readonly truncatedTexts: readonly MimeEntity[];
 }
 
 export interface DisplayOptions {
@@ -79,7 +79,7 @@ export interface DisplayOptions {
 /** Enough for a long thread, and still manageable for a phone. */
 const PLAIN_CHARS_MAX = 300_000;
 /** The image types that every browser supports. Others, such as HEIC, TIFF and EMF, are only listed as attachments. */
-const PICTURE =
+const BROWSER_IMAGE_TYPE =
   /^image\/(?:p?jpe?g|(?:a|x-)?png|gif|webp|avif|(?:x-(?:ms-)?)?bmp|svg\+xml|x-icon|vnd\.microsoft\.icon)$/;
 /** The first bytes of HEIC and TIFF, which some programs label as JPEG. */
 const MISLABELLED = /^(?:.{4}ftyphe|II\*\0|MM\0\*)/s;
@@ -90,7 +90,7 @@ const IMAGES_BYTES_MAX = 40_000_000;
 const displayableCache = new WeakMap<MimeEntity, boolean>();
 
 function isDisplayable(octets: Octets, entity: MimeEntity): boolean {
-  if (!PICTURE.test(entity.contentType.value)) return false;
+  if (!BROWSER_IMAGE_TYPE.test(entity.contentType.value)) return false;
   if (!displayableCache.has(entity)) {
     const [prefix = new Uint8Array(0)] = decodedPrefix(octets, entity);
     displayableCache.set(entity, !MISLABELLED.test(latin1Text(prefix.subarray(0, 12))));
@@ -98,13 +98,13 @@ function isDisplayable(octets: Octets, entity: MimeEntity): boolean {
   return displayableCache.get(entity) === true;
 }
 
-export async function messageParts(
+export async function extractMessageParts(
   { octets, content }: ParsedMessage,
   { language, showsRemoteImages, omitsLinkNotes }: DisplayOptions,
 ): Promise<MessageParts> {
   const parts: MessagePart[] = [];
   const shownPictures = new Set<MimeEntity>();
-  const cutTexts: MimeEntity[] = [];
+  const truncatedTexts: MimeEntity[] = [];
   let imageBytes = 0;
 
   const createPictureResolver =
@@ -117,20 +117,20 @@ export async function messageParts(
     };
 
   function addText(entity: MimeEntity, pictures: MessageContent['pictures']): void {
-    const { text, isCut } = readPartText(octets, entity);
+    const { text, isTruncated } = readPartText(octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
-      const clean = sanitiseHtml(text, {
-        picture: createPictureResolver(pictures),
+      const sanitised = sanitiseHtml(text, {
+        resolvePicture: createPictureResolver(pictures),
         showsRemoteImages,
         omitsLinkNotes,
       });
-      for (const picture of clean.pictures) shownPictures.add(picture);
-      if (isCut || clean.isTruncated) cutTexts.push(entity);
-      parts.push({ kind: 'html', clean });
+      for (const picture of sanitised.pictures) shownPictures.add(picture);
+      if (isTruncated || sanitised.isTruncated) truncatedTexts.push(entity);
+      parts.push({ kind: 'html', sanitised });
       return;
     }
-    if (isCut || text.length > PLAIN_CHARS_MAX) cutTexts.push(entity);
+    if (isTruncated || text.length > PLAIN_CHARS_MAX) truncatedTexts.push(entity);
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
     const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
     parts.push({
@@ -142,7 +142,7 @@ export async function messageParts(
   async function add(message: MessageContent): Promise<void> {
     for (const part of message.displayed) {
       if (part.kind === 'mail') {
-        const rows = forwardedRows(part.content, language, PDF_LABELS[language]);
+        const rows = buildForwardedRows(part.content, language, PDF_LABELS[language]);
         parts.push({ kind: 'forwarded', subject: part.content.heading.subject, rows });
         await add(part.content);
       } else if (part.kind === 'text') addText(part.entity, message.pictures);
@@ -150,8 +150,12 @@ export async function messageParts(
         if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
         // Loaded on demand, because the parser is large and rarely needed.
-        const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
-        const rows = invitationRows(readPartText(octets, part.entity).text, language, PDF_LABELS[language]);
+        const { buildInvitationRows } = await import('#node/formats/pdf/invitation.ts');
+        const rows = buildInvitationRows(
+          readPartText(octets, part.entity).text,
+          language,
+          PDF_LABELS[language],
+        );
         if (rows.length > 0) parts.push({ kind: 'invitation', rows });
       }
     }
@@ -159,7 +163,7 @@ export async function messageParts(
   await add(content);
   const isEmbeddedInText = (part: MessagePart): boolean =>
     part.kind === 'picture' && shownPictures.has(part.entity);
-  return { parts: parts.filter((part) => !isEmbeddedInText(part)), cutTexts };
+  return { parts: parts.filter((part) => !isEmbeddedInText(part)), truncatedTexts };
 }
 
 /** A parsed message: its visible content and its attachments. */

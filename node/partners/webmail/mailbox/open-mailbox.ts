@@ -26,16 +26,16 @@ export type Folder = 'inbox' | 'sent';
 
 export interface OpenMailbox {
   /** Newest first, without opening the messages. */
-  rows(mailFolder: Folder): Promise<readonly ItemRow[]>;
+  listRows(mailFolder: Folder): Promise<readonly ItemRow[]>;
   /** Messages deleted in the meantime are skipped. */
   withHeaders(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
   /** A new header index for the next session, or null if none is needed. */
-  newIndex(): Promise<NewIndex | null>;
+  buildIndex(): Promise<NewIndex | null>;
   /**
    * The caller must close the result. Returns null if there is no such message, and rejects with SealedFileError if it
    * is damaged.
    */
-  message(name: string): Promise<OpenMessage | null>;
+  openMessage(name: string): Promise<OpenMessage | null>;
 }
 
 const NAME_PREFIXES: Readonly<Record<Folder, string>> = { inbox: 'm.', sent: 's.' };
@@ -59,7 +59,7 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
   }
 
   const index = new HeaderIndex(headers, open);
-  const fetchItems = (): Promise<readonly ItemRow[]> => parent.items({});
+  const fetchItems = (): Promise<readonly ItemRow[]> => parent.listItems({});
   /** Fetched while the browser follows the sign-in redirect, and used once. */
   let prefetched: Promise<readonly ItemRow[]> | null = fetchItems();
   prefetched.catch(() => {});
@@ -73,7 +73,7 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
   };
 
   return {
-    rows: async (mailFolder) => filterByPrefix(await getItems(), NAME_PREFIXES[mailFolder]),
+    listRows: async (mailFolder) => filterByPrefix(await getItems(), NAME_PREFIXES[mailFolder]),
     async withHeaders(rows) {
       if (rows.length >= INDEXED_MIN) await index.load(getItems);
       const listed: ListedMessage[] = [];
@@ -84,8 +84,8 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
       }
       return listed;
     },
-    newIndex: async () => (headers.size < INDEXED_MIN ? null : index.rebuild(await getItems())),
-    async message(name) {
+    buildIndex: async () => (headers.size < INDEXED_MIN ? null : index.rebuild(await getItems())),
+    async openMessage(name) {
       if (!/^[ms]\./.test(name)) return null;
       const rows = filterByPrefix(await getItems(), name.slice(0, 2));
       const position = rows.findIndex((candidate) => candidate.name === name);
@@ -143,7 +143,9 @@ export function openMailboxFile(
     for (const key of keyring.keys) {
       try {
         return openWithPrivateKey(key, sealedFileKey);
-      } catch {}
+      } catch {
+        // Try the next key.
+      }
     }
     throw new SealedFileError('cannot decrypt the file key');
   });

@@ -10,14 +10,14 @@ import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { parseImageDimensions } from '#node/formats/pdf/html/css-values.ts';
 import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
 import { detectSymbolFont, mapSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
-import { safeLinkTarget, targetNote } from './link-target.ts';
+import { describeHiddenTarget, safeLinkTarget } from './link-target.ts';
 
 export interface SanitisedHtml {
   /** A MIME part is a placeholder for its image's URL inside an attribute. */
   readonly pieces: readonly (string | MimeEntity)[];
   readonly isTruncated: boolean;
   /** Remote images were blocked. */
-  readonly blocksImages: boolean;
+  readonly hasBlockedImages: boolean;
   readonly pictures: ReadonlySet<MimeEntity>;
   /** It specifies colours, so it almost certainly expects a white background. */
   readonly hasColours: boolean;
@@ -28,7 +28,7 @@ export interface SanitisedHtml {
 
 export interface SanitiserOptions {
   /** Resolves a `cid:` URL to one of the message's images. */
-  picture(source: string): MimeEntity | undefined;
+  resolvePicture(source: string): MimeEntity | undefined;
   readonly showsRemoteImages: boolean;
   /** Shows a link's destination only as its title, as a mail client does. */
   readonly omitsLinkNotes?: boolean | undefined;
@@ -36,6 +36,13 @@ export interface SanitiserOptions {
 
 const DEPTH_MAX = 250; // Browsers give up at 512.
 const LINK_TEXT_CHARS_MAX = 2_000;
+
+/** For estimating the height on a phone. */
+const BLOCK_MARGIN_PX = 14;
+const CHARS_PER_LINE = 40;
+const LINE_HEIGHT_PX = 24;
+const IMAGE_HEIGHT_DEFAULT_PX = 200;
+const IMAGE_HEIGHT_MAX_PX = 600;
 
 const nameSet = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 const ALLOWED = nameSet(
@@ -55,7 +62,7 @@ const ATTRIBUTES = nameSet(
 const COLOURED = /(?:^|[\s;{"'])(?:background(?:-color|-image)?|color)\s*:/i;
 const REMOTE_CSS_URL = /url\(\s*["']?\s*(?:https?:)?\/\//i;
 /** Detects tracking pixels. */
-const isPixel = ({ width = '', height = '' }: Attributes): boolean =>
+const isTrackingPixel = ({ width = '', height = '' }: Attributes): boolean =>
   /^[012](?:px)?$/.test(width.trim()) || /^[012](?:px)?$/.test(height.trim());
 
 type Attributes = Readonly<Record<string, string>>;
@@ -70,17 +77,20 @@ class Sanitiser implements SanitisedHtml {
   readonly pieces: (string | MimeEntity)[] = [];
   readonly pictures = new Set<MimeEntity>();
   isTruncated = false;
-  blocksImages = false;
+  hasBlockedImages = false;
   hasColours = false;
   hasTables = false;
   heightPx = 0;
   readonly #options: SanitiserOptions;
   /** The open elements: whether each tag was written, and its symbol font. */
-  readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof detectSymbolFont> }[] = [];
-  #dropped = 0;
+  readonly #openElements: {
+    readonly isEmitted: boolean;
+    readonly font: ReturnType<typeof detectSymbolFont>;
+  }[] = [];
+  #droppedDepth = 0;
   #inStyle = false;
-  #elements = 0;
-  #chars = 0;
+  #elementCount = 0;
+  #charCount = 0;
   #link: { readonly target: string; text: string } | null = null;
 
   constructor(options: SanitiserOptions) {
@@ -88,17 +98,17 @@ class Sanitiser implements SanitisedHtml {
   }
 
   open(tag: string, attributes: Attributes): void {
-    if (DROPPED.has(tag)) this.#dropped += 1;
+    if (DROPPED.has(tag)) this.#droppedDepth += 1;
     const isEmitted =
       !this.isTruncated &&
-      this.#dropped === 0 &&
+      this.#droppedDepth === 0 &&
       !this.#inStyle &&
       ALLOWED.has(tag) &&
-      this.#open.length < DEPTH_MAX;
-    this.#open.push({ isWritten: isEmitted, font: this.#resolveFont(attributes) });
+      this.#openElements.length < DEPTH_MAX;
+    this.#openElements.push({ isEmitted, font: this.#resolveFont(attributes) });
     if (!isEmitted) return;
-    this.#elements += 1;
-    this.isTruncated = this.#elements > ELEMENTS_MAX;
+    this.#elementCount += 1;
+    this.isTruncated = this.#elementCount > ELEMENTS_MAX;
     if (this.isTruncated) return;
     if (tag === 'style') this.#inStyle = true;
     if (tag === 'table') this.hasTables = true;
@@ -110,14 +120,14 @@ class Sanitiser implements SanitisedHtml {
       this.#writeAttributes(tag === 'a' && name !== undefined ? { id: name, ...attributes } : attributes);
       this.pieces.push('>');
     }
-    if (/^(?:p|div|tr|li|h\d|br)$/.test(tag)) this.heightPx += 14;
+    if (/^(?:p|div|tr|li|h\d|br)$/.test(tag)) this.heightPx += BLOCK_MARGIN_PX;
   }
 
   text(text: string): void {
-    if (this.isTruncated || this.#dropped > 0) return;
-    const truncated = text.slice(0, TEXT_CHARS_MAX - this.#chars).toWellFormed();
-    this.#chars += text.length;
-    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
+    if (this.isTruncated || this.#droppedDepth > 0) return;
+    const truncated = text.slice(0, TEXT_CHARS_MAX - this.#charCount).toWellFormed();
+    this.#charCount += text.length;
+    this.isTruncated = this.#charCount > TEXT_CHARS_MAX;
     if (this.#inStyle) {
       this.#inspectStyle(truncated);
       // Remove legacy comment markers around the rules. Any other `<` could end the style element or start a tag.
@@ -125,20 +135,20 @@ class Sanitiser implements SanitisedHtml {
       return;
     }
     if (this.#link && this.#link.text.length < LINK_TEXT_CHARS_MAX) this.#link.text += truncated;
-    this.heightPx += (truncated.trim().length / 40) * 24;
-    this.pieces.push(escapeHtml(mapSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
+    this.heightPx += (truncated.trim().length / CHARS_PER_LINE) * LINE_HEIGHT_PX;
+    this.pieces.push(escapeHtml(mapSymbolFont(truncated, this.#openElements.at(-1)?.font ?? null)));
   }
 
   close(tag: string): void {
-    const isEmitted = this.#open.pop()?.isWritten ?? false;
-    if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
+    const isEmitted = this.#openElements.pop()?.isEmitted ?? false;
+    if (DROPPED.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
     if (tag === 'style') this.#inStyle = false;
     if (!isEmitted || VOID.has(tag)) return;
     this.pieces.push(`</${tag}>`);
     if (tag !== 'a' || !this.#link) return;
     const { target, text: linkText } = this.#link;
     this.#link = null;
-    const note = this.#options.omitsLinkNotes ? null : targetNote(target, linkText);
+    const note = this.#options.omitsLinkNotes ? null : describeHiddenTarget(target, linkText);
     // An inline `!important` style overrides all of the message's style sheets.
     if (note !== null)
       this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escapeHtml(note)}</bdi>)</span>`);
@@ -165,19 +175,22 @@ class Sanitiser implements SanitisedHtml {
 
   #inspectStyle(style: string): void {
     if (COLOURED.test(style)) this.hasColours = true;
-    if (REMOTE_CSS_URL.test(style) && !this.#options.showsRemoteImages) this.blocksImages = true;
+    if (REMOTE_CSS_URL.test(style) && !this.#options.showsRemoteImages) this.hasBlockedImages = true;
   }
 
   #writeImage(attributes: Attributes): void {
     const { src = '', alt = '' } = attributes;
     const isRemoteImage = isRemote(src);
-    if (isRemoteImage && isPixel(attributes)) return;
+    if (isRemoteImage && isTrackingPixel(attributes)) return;
     const start = this.pieces.length;
     this.pieces.push('<img');
     if (this.#writeSource('src', src)) {
       this.#writeAttributes({ alt: '', ...attributes, ...proportionalStyle(attributes) });
       this.pieces.push('>');
-      this.heightPx += Math.min(Number.parseInt(attributes.height ?? '', 10) || 200, 600);
+      this.heightPx += Math.min(
+        Number.parseInt(attributes.height ?? '', 10) || IMAGE_HEIGHT_DEFAULT_PX,
+        IMAGE_HEIGHT_MAX_PX,
+      );
       return;
     }
     this.pieces.length = start;
@@ -193,11 +206,11 @@ class Sanitiser implements SanitisedHtml {
       return true;
     }
     if (isRemote(source)) {
-      if (!this.#options.showsRemoteImages) this.blocksImages = true;
+      if (!this.#options.showsRemoteImages) this.hasBlockedImages = true;
       else this.pieces.push(` ${key}="${escapeHtml(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
       return this.#options.showsRemoteImages;
     }
-    const entity = this.#options.picture(source);
+    const entity = this.#options.resolvePicture(source);
     if (!entity) return false;
     this.pictures.add(entity);
     this.pieces.push(` ${key}="`, entity, '"');
@@ -207,7 +220,7 @@ class Sanitiser implements SanitisedHtml {
   /** Word writes smileys and bullets in symbol fonts that phones do not have. */
   #resolveFont({ style, face }: Attributes): ReturnType<typeof detectSymbolFont> {
     const declared = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
-    return declared === undefined ? (this.#open.at(-1)?.font ?? null) : detectSymbolFont(declared);
+    return declared === undefined ? (this.#openElements.at(-1)?.font ?? null) : detectSymbolFont(declared);
   }
 }
 

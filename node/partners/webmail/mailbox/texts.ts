@@ -10,12 +10,12 @@ import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { withPageTexts } from '#node/partners/page-kit/texts.ts';
 
 /** Dates are formatted in the organisation's time zone. The script converts them to the reader's. */
-const formats = new Map<string, Intl.DateTimeFormat>();
+const formatters = new Map<string, Intl.DateTimeFormat>();
 
 function getFormatter(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
   const key = language + JSON.stringify(options);
-  const cached = formats.get(key) ?? new Intl.DateTimeFormat(toLocale(language), options);
-  formats.set(key, cached);
+  const cached = formatters.get(key) ?? new Intl.DateTimeFormat(toLocale(language), options);
+  formatters.set(key, cached);
   return cached;
 }
 

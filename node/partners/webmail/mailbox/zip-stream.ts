@@ -9,14 +9,14 @@ interface PackedFile {
 }
 
 /** Most attachments are already compressed. */
-const options = { compressionLevel: 1, mode: 0o100600 };
+const ENTRY_OPTIONS = { compressionLevel: 1, mode: 0o100600 };
 
 export function zipStream(files: readonly PackedFile[], atMs: number): Readable {
   const zip = new ZipFile();
   const out = zip.outputStream as Readable;
   zip.on('error', (error: Error) => out.destroy(error));
   for (const { name, content } of files)
-    zip.addReadStreamLazy(name, { ...options, mtime: new Date(atMs) }, (callback) =>
+    zip.addReadStreamLazy(name, { ...ENTRY_OPTIONS, mtime: new Date(atMs) }, (callback) =>
       callback(null, Readable.from(copyChunks(content()), { objectMode: false })),
     );
   zip.end();
@@ -25,5 +25,5 @@ export function zipStream(files: readonly PackedFile[], atMs: number): Readable 
 
 /** Copies each chunk, since the source may reuse it. */
 export function* copyChunks(bytes: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const piece of bytes) yield Uint8Array.from(piece);
+  for (const chunk of bytes) yield Uint8Array.from(chunk);
 }

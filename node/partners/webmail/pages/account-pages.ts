@@ -15,9 +15,9 @@ export interface SignInListEntry {
   readonly browser: string;
   readonly system: string;
   /** Network address. */
-  readonly peer: string;
-  /** `here` is the current session. */
-  readonly state: 'here' | 'open' | 'ended';
+  readonly ipAddress: string;
+  /** `current` is the session that is viewing the list. */
+  readonly state: 'current' | 'open' | 'ended';
 }
 
 export function accountPage(
@@ -46,14 +46,14 @@ ${accountNav(pageContext, formToken)}`,
 
 function signInRow(
   pageContext: PageContext,
-  { id, atMs, browser, system, peer, state }: SignInListEntry,
+  { id, atMs, browser, system, ipAddress, state }: SignInListEntry,
   formToken: string,
 ): Html {
   const t = webmailTexts(pageContext.language);
   const browserName = system === '' ? browser : t('account.browserOn', { browser, system });
   const name = browser === '' ? t('account.unknownBrowser') : browserName;
-  const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
-  return html`<li><p>${timeElement(pageContext.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
+  const stateText = { current: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
+  return html`<li><p>${timeElement(pageContext.language, atMs)}<br>${name}, ${ipAddress}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
 ${
   state === 'open'
     ? html`<form method="post" action="${pageContext.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`
@@ -89,7 +89,7 @@ export function deletedPage(pageContext: PageContext): string {
 
 /** The form for changing the password, voluntarily or after the first sign-in. */
 export interface AccountPasswordForm extends PasswordForm {
-  readonly isFirst: boolean;
+  readonly isFirstSignIn: boolean;
   /** The current password was entered incorrectly. */
   readonly isWrong: boolean;
   /** For password managers. */
@@ -98,12 +98,12 @@ export interface AccountPasswordForm extends PasswordForm {
 
 export function passwordPage(pageContext: PageContext, form: AccountPasswordForm): string {
   const t = webmailTexts(pageContext.language);
-  const { isFirst, isWrong, address } = form;
-  const before = isFirst
+  const { isFirstSignIn, isWrong, address } = form;
+  const before = isFirstSignIn
     ? null
     : html`${isWrong && alertBox(t('account.wrongCurrentPassword'))}
 ${currentPasswordField(pageContext, 'current')}`;
-  const labels = isFirst
+  const labels = isFirstSignIn
     ? {
         title: t('common.choosePasswordTitle'),
         lead: t('account.firstLead'),

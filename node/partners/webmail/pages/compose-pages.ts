@@ -35,7 +35,7 @@ export interface ComposePage {
   readonly limits: ComposeLimits;
   readonly formToken: string;
   /** The key under which the browser saves the text; the same for all sessions of a mailbox. */
-  readonly owner: string;
+  readonly storageId: string;
   readonly submission: string;
   readonly error: string | null;
   /** A success message. */
@@ -59,14 +59,16 @@ export function composePage(
   if (hasNoRecipients) return page(pageContext, title, html`<p>${t('compose.noContacts')}</p>${nav}`);
   const [onlyContact] = contacts;
   const to = form.to.length === 0 && contacts.length === 1 && onlyContact ? [onlyContact.address] : form.to;
-  const names = original === null ? [] : [original.header.to, original.header.cc];
-  const others = contacts.filter(({ address }) => !to.some((candidate) => isSameAddress(candidate, address)));
+  const addressLists = original === null ? [] : [original.header.to, original.header.cc];
+  const unselected = contacts.filter(
+    ({ address }) => !to.some((candidate) => isSameAddress(candidate, address)),
+  );
   const above = html`<input type="hidden" name="kind" value="${form.kind}">
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
 <input type="hidden" name="version" value="${draft.version}">
-${recipientPicker({ name: 'to', legend: t('compose.to'), contacts, names, selectedAddresses: to, moreLabel: t('compose.moreRecipients') })}
-${recipientPicker({ name: 'cc', legend: t('compose.cc'), contacts: others, names, selectedAddresses: form.cc, moreLabel: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'to', legend: t('compose.to'), contacts, addressLists, selectedAddresses: to, moreLabel: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'cc', legend: t('compose.cc'), contacts: unselected, addressLists, selectedAddresses: form.cc, moreLabel: t('compose.moreRecipients') })}
 ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { people: rest.leftOut })}</p>`}
 <label for="subject">${t('common.subject')}</label>
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
@@ -77,10 +79,10 @@ ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { peo
     formToken: rest.formToken,
     submission: rest.submission,
     message: form.message,
-    ended: t('common.signedOutWhileWriting'),
-    signIn: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
+    sessionEndedText: t('common.signedOutWhileWriting'),
+    signInUrl: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
     storageKey: `${form.kind} ${form.about} ${draft.name}`,
-    session: rest.owner,
+    session: rest.storageId,
     above,
     below,
     draft: { url: './draft', savedText: t('compose.draftSaved'), conflictText: t('compose.draftConflict') },
@@ -103,7 +105,7 @@ interface RecipientPicker {
   readonly legend: string;
   readonly contacts: readonly Contact[];
   /** Address lists that may name a selected recipient who is not among `contacts`. */
-  readonly names: readonly string[];
+  readonly addressLists: readonly string[];
   readonly selectedAddresses: readonly string[];
   /** The label of the collapsed list of further contacts. */
   readonly moreLabel: string;
@@ -114,7 +116,7 @@ function recipientPicker({
   name,
   legend,
   contacts,
-  names,
+  addressLists,
   selectedAddresses,
   moreLabel,
 }: RecipientPicker): Html {
@@ -125,16 +127,16 @@ function recipientPicker({
   );
   const selected = [
     ...contacts.filter(isSelected),
-    ...unlisted.map((address) => ({ address, name: findDisplayName(names, address) })),
+    ...unlisted.map((address) => ({ address, name: findDisplayName(addressLists, address) })),
   ];
-  const others = contacts.filter((contact) => !isSelected(contact));
+  const unselected = contacts.filter((contact) => !isSelected(contact));
   const row = (isChecked: boolean) => (contact: Contact) =>
     html`<label class="person"><input type="checkbox" name="${name}" value="${contact.address}"${isChecked ? html` checked` : null}> <span><bdi>${contact.name || contact.address}</bdi>${contact.name === '' ? null : html` <span class="hint">${contact.address}</span>`}</span></label>`;
-  const rows = others.map(row(false));
-  if (selected.length === 0 && others.length === 0) return html``;
+  const rows = unselected.map(row(false));
+  if (selected.length === 0 && unselected.length === 0) return html``;
   if (selected.length === 0 && name === 'cc')
     return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
-  const isShort = selected.length === 0 && others.length <= EXPANDED_CONTACTS_MAX;
+  const isShort = selected.length === 0 && unselected.length <= EXPANDED_CONTACTS_MAX;
   const rest =
     rows.length === 0 || isShort ? rows : html`<details><summary>${moreLabel}</summary>${rows}</details>`;
   return html`<fieldset class="people"><legend>${legend}</legend>${selected.map(row(true))}${rest}</fieldset>`;
@@ -188,11 +190,11 @@ export function draftsPage(
   formToken: string,
 ): string {
   const t = webmailTexts(pageContext.language);
-  const rows = drafts.map(({ place, atMs, form }) => {
+  const rows = drafts.map(({ ref, atMs, form }) => {
     const subject = form.subject || t('mailbox.noSubject');
-    return html`<li><a href="./write?draft=${place.name}">${subject}</a>
+    return html`<li><a href="./write?draft=${ref.name}">${subject}</a>
 <p class="hint">${form.to.join(', ')} · ${timeElement(pageContext.language, atMs)}</p>
-<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${subject}`}">${t('compose.deleteDraft')}</button></form></li>`;
+<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${ref.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${subject}`}">${t('compose.deleteDraft')}</button></form></li>`;
   });
   return page(
     pageContext,

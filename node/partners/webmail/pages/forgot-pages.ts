@@ -32,7 +32,7 @@ ${offersCode && html`<button type="submit" formaction="${pageContext.root}send-c
 }
 
 /** The same whether or not the address has an account. */
-export function requestedPage(
+export function passwordRequestedPage(
   pageContext: PageContext,
   { address, offersCode = false }: AddressForm,
 ): string {

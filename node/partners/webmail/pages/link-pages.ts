@@ -12,7 +12,7 @@ export interface LinkView {
   readonly pageContext: PageContext;
   readonly token: string;
   readonly card: LinkCard;
-  /** What the page offers. */
+  /** The sign-in methods that the page offers. */
   readonly codeMethods: readonly CodeMethod[];
   readonly hasPassword: boolean;
   /** The user has not chosen a password yet. */

@@ -59,7 +59,7 @@ const frameHeight = (heightPx: number): number =>
 
 interface PartUrls {
   /** The URL of the message's nth HTML part. */
-  frame(number: number): string;
+  frame(frameIndex: number): string;
   picture(entity: MimeEntity): string | null;
 }
 
@@ -68,14 +68,16 @@ export function renderPartsForPage(
   language: Language,
   urls: PartUrls,
 ): readonly Html[] {
-  let number = -1;
+  let frameIndex = -1;
   return parts.map((part) => {
     if (part.kind === 'html') {
-      number += 1;
-      const height = frameHeight(part.clean.heightPx);
+      frameIndex += 1;
+      const height = frameHeight(part.sanitised.heightPx);
       const scrollHint = webmailTexts(language)('mailbox.scrollSideways');
-      const hint = part.clean.hasTables ? html`<noscript><p class="hint">${scrollHint}</p></noscript>` : null;
-      return html`${hint}<iframe data-sideways="${scrollHint}" class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${urls.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
+      const hint = part.sanitised.hasTables
+        ? html`<noscript><p class="hint">${scrollHint}</p></noscript>`
+        : null;
+      return html`${hint}<iframe data-sideways="${scrollHint}" class="foreign${part.sanitised.hasColours ? ' coloured' : ''}" src="${urls.frame(frameIndex)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
     }
     if (part.kind !== 'picture') return trustedPartHtml(part, language);
     const source = urls.picture(part.entity);
@@ -91,7 +93,7 @@ export function renderPartsForPrinting(
   language: Language,
 ): readonly (string | MimeEntity)[] {
   return parts.flatMap((part): readonly (string | MimeEntity)[] => {
-    if (part.kind === 'html') return ['<div>', ...part.clean.pieces, '</div>'];
+    if (part.kind === 'html') return ['<div>', ...part.sanitised.pieces, '</div>'];
     if (part.kind === 'picture')
       return ['<p><img src="', part.entity, html`" alt="${getFileName(part.entity)}"></p>`.text];
     return [trustedPartHtml(part, language).text];

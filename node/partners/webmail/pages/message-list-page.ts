@@ -20,13 +20,13 @@ export interface MessageList {
   readonly messages: readonly ListedMessage[];
   /** Starts at 1. */
   readonly page: number;
-  readonly pages: number;
+  readonly pageCount: number;
   /** The search terms and the number of matches, or null without a search. */
   readonly search: { readonly query: string; readonly matchCount: number } | null;
   /** The folder is empty, so there is nothing to search. */
   readonly isEmpty: boolean;
   /** The names of sent messages that no gateway has collected yet. */
-  readonly waiting: readonly string[];
+  readonly pendingNames: readonly string[];
   /** The messages that need another sign-in method, newest first. */
   readonly locked: readonly LockedEntry[];
   readonly formToken: string;
@@ -72,7 +72,7 @@ const searchForm = ({ language }: PageContext, { folder, search }: MessageList):
 
 function messageRow(
   { language, root }: PageContext,
-  { folder, nowMs, timeZone, waiting }: MessageList,
+  { folder, nowMs, timeZone, pendingNames }: MessageList,
   { row, header }: ListedMessage,
 ): Html {
   const t = webmailTexts(language);
@@ -82,7 +82,7 @@ function messageRow(
     row.expiresAtMs !== null && row.expiresAtMs - nowMs < EXPIRY_WARNING_MS ? row.expiresAtMs : null;
   const state = [
     row.answeredAtMs === undefined ? '' : t('mailbox.replied'),
-    waiting.includes(row.name) ? t('compose.pending') : '',
+    pendingNames.includes(row.name) ? t('compose.pending') : '',
     expiresAtMs === null
       ? ''
       : t('mailbox.expires', { day: formatRelativeDay(language, expiresAtMs, nowMs, timeZone) }),
@@ -105,16 +105,16 @@ ${state === '' ? null : html`<span class="state">${state}</span>`}
 /** Shortens `Anna Berg <anna@…>, Ben Carr <ben@…>` to `Anna Berg, Ben Carr`. An address without a name is kept. */
 const toDisplayNames = (addresses: string): string => addresses.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
-function pageLinks(language: Language, { folder, page, pages, search }: MessageList): Html {
+function pageLinks(language: Language, { folder, page, pageCount, search }: MessageList): Html {
   const t = webmailTexts(language);
-  if (pages <= 1) return html``;
+  if (pageCount <= 1) return html``;
   const pageUrl = (number: number): string => {
     const query = new URLSearchParams({ ...(search && { q: search.query }), page: String(number) });
     return `./${folder}?${query}`;
   };
   return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
 ${page > 1 ? html`<a href="${pageUrl(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}
-<span>${page} / ${pages}</span>
-${page < pages ? html`<a href="${pageUrl(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
+<span>${page} / ${pageCount}</span>
+${page < pageCount ? html`<a href="${pageUrl(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
 </nav>`;
 }

@@ -27,7 +27,7 @@ export interface MessageView {
   readonly text: MessageParts | null;
   readonly files: readonly AttachmentInfo[];
   /** The positions in `files` of the images that the text shows. */
-  readonly embedded: ReadonlySet<number>;
+  readonly embeddedIndexes: ReadonlySet<number>;
   readonly replyTo: readonly string[];
   /** The message has recipients besides its reader. */
   readonly hasCoRecipients: boolean;
@@ -48,24 +48,25 @@ export function messagePage(pageContext: PageContext, message: MessageView): str
   const labels = PDF_LABELS[pageContext.language];
   const { header, name, files, text, showsRemoteImages, expiresAtMs } = message;
   const urls = {
-    frame: (number: number) => `./${name}/text/${number}${showsRemoteImages ? '?pictures=1' : ''}`,
+    frame: (index: number) => `./${name}/text/${index}${showsRemoteImages ? '?pictures=1' : ''}`,
     picture: (entity: MimeEntity) => {
-      const number = message.fileIndex(entity);
-      const file = files[number];
-      return file && isViewable(file) ? `./${name}/files/${number}?look=1` : null;
+      const index = message.fileIndex(entity);
+      const file = files[index];
+      return file && isViewable(file) ? `./${name}/files/${index}?look=1` : null;
     },
   };
-  const blocksImages = text?.parts.some((part) => part.kind === 'html' && part.clean.blocksImages) ?? false;
+  const hasBlockedImages =
+    text?.parts.some((part) => part.kind === 'html' && part.sanitised.hasBlockedImages) ?? false;
   return page(
     pageContext,
     header.subject || t('mailbox.noSubject'),
     html`${envelopeHtml(pageContext, message)}
 ${shortcutsHtml(pageContext, message)}
 ${header.leftOut === undefined ? null : html`<p class="note">${t('compose.wasLeftOut', { people: header.leftOut })}</p>`}
-${blocksImages ? html`<details class="held"><summary>${t('mailbox.imagesHidden')}</summary><p>${t('mailbox.imagesBlocked')}</p><p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></p></details>` : null}
+${hasBlockedImages ? html`<details class="held"><summary>${t('mailbox.imagesHidden')}</summary><p>${t('mailbox.imagesBlocked')}</p><p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></p></details>` : null}
 <article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : renderPartsForPage(text.parts, pageContext.language, urls)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
-${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
+${text && text.truncatedTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
 ${filesHtml(pageContext, message)}
 ${actionsHtml(pageContext, message)}
 ${expiresAtMs === null ? null : html`<p class="hint">${withDate(pageContext.language, t('mailbox.expires', { day: '{{date}}' }), expiresAtMs)}</p>`}
@@ -104,31 +105,31 @@ function addressLines(list: string): Html {
 /** Links to the attachments and the reply, which follow a text of any length. */
 function shortcutsHtml(
   { language }: PageContext,
-  { name, header, files, embedded, isPdfCopy }: MessageView,
+  { name, header, files, embeddedIndexes, isPdfCopy }: MessageView,
 ): Html | null {
   const t = webmailTexts(language);
-  const count = files.length - embedded.size;
+  const count = files.length - embeddedIndexes.size;
   const canReply = name.startsWith('m.') && (!isPdfCopy || header.replyAs !== undefined);
   if (count === 0 && !canReply) return null;
   return html`<p class="shortcuts">${count === 0 ? null : html`<a href="#files">${PAPERCLIP_ICON}${t('mailbox.attachments', { count })}</a>`}
 ${canReply ? html`<a href="./${name}/answer" aria-label="${t('mailbox.replyToSender')}">${REPLY_ICON}${t('compose.reply')}</a>` : null}</p>`;
 }
 
-function filesHtml({ language }: PageContext, { name, files, embedded }: MessageView): Html {
+function filesHtml({ language }: PageContext, { name, files, embeddedIndexes }: MessageView): Html {
   const t = webmailTexts(language);
   if (files.length === 0) return html``;
   const totalBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const size = formatSize(totalBytes, language);
-  const rows = files.map((file, number) => {
-    const path = `./${name}/files/${number}`;
+  const rows = files.map((file, index) => {
+    const path = `./${name}/files/${index}`;
     const viewLink = isViewable(file)
       ? html`<a href="${path}?look=1" target="_blank" rel="noopener" aria-label="${t('mailbox.view')}: ${file.name}">${t('mailbox.view')}</a>`
       : null;
     return html`<li><span><bdi>${file.name}</bdi> <span class="hint">${formatSize(file.sizeBytes, language)}</span></span>
 <span class="ways-of-file">${viewLink}<a href="${path}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
   });
-  const attached = rows.filter((_, number) => !embedded.has(number));
-  const images = rows.filter((_, number) => embedded.has(number));
+  const attached = rows.filter((_, index) => !embeddedIndexes.has(index));
+  const images = rows.filter((_, index) => embeddedIndexes.has(index));
   return html`${attached.length === 0 ? null : html`<h2 id="files">${t('mailbox.files')}</h2><ul class="attached">${attached}</ul>`}
 ${images.length === 0 ? null : html`<details><summary>${t('mailbox.embeddedImages', { count: images.length })}</summary><ul class="attached">${images}</ul></details>`}
 ${attached.length > 1 || images.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}`;
@@ -137,7 +138,7 @@ ${attached.length > 1 || images.length > 1 ? html`<p><a class="button" href="./$
 function actionsHtml({ language }: PageContext, message: MessageView): Html {
   const { name, formToken, text, isPdfCopy, header, hasCoRecipients } = message;
   const t = webmailTexts(language);
-  const post = (path: string, label: string): Html =>
+  const postButton = (path: string, label: string): Html =>
     html`<li><form method="post" action="./${name}/${path}">${tokenField(formToken)}<button type="submit" class="link">${label}</button></form></li>`;
   return html`<section class="actions" aria-label="${t('mailbox.actions')}">
 ${
@@ -150,7 +151,7 @@ ${hasCoRecipients ? html`<a class="button" href="./${name}/answer?all=1">${t('co
       : null
 }
 <details><summary>${t('mailbox.more')}</summary><ul>
-${name.startsWith('m.') ? post('unread', t('mailbox.markUnread')) : null}
+${name.startsWith('m.') ? postButton('unread', t('mailbox.markUnread')) : null}
 ${text === null ? null : html`<li><a href="./${name}/print" target="_blank" rel="noopener">${t('mailbox.print')}</a></li>`}
 <li><a href="./${name}/message.eml" download>${t('mailbox.saveMessage')}</a></li>
 ${text === null || isPdfCopy ? null : html`<li><a href="./${name}/pdf">${t('mailbox.savePdf')}</a></li>`}
@@ -160,10 +161,13 @@ ${isPdfCopy && header.replyAs && header.answerAt ? html`<li><a href="${header.an
 }
 
 /** For a PDF message that allows no reply in webmail. */
-const pdfReplyLink = (language: PageContext['language'], { answerAt }: MessageHeader): Html | null =>
-  answerAt === undefined
+const pdfReplyLink = (
+  language: PageContext['language'],
+  { answerAt: replyUrl }: MessageHeader,
+): Html | null =>
+  replyUrl === undefined
     ? null
-    : html`<p class="answers"><a class="button strong" href="${answerAt}">${webmailTexts(language)('compose.reply')}</a></p>
+    : html`<p class="answers"><a class="button strong" href="${replyUrl}">${webmailTexts(language)('compose.reply')}</a></p>
 <p class="hint">${webmailTexts(language)('pdf.replyHint')}</p>`;
 
 function neighboursHtml({ language }: PageContext, { newer, older }: MessageView): Html {

@@ -43,14 +43,18 @@ export function pdfLinkPage(view: PdfLinkView, problem: SignInError | null): str
   const { pageContext, token, card, account } = view;
   const t = webmailTexts(pageContext.language);
   const hasOwnPassword = account?.hasOwnPassword === true;
-  const field = { username: card.username, isNumeric: card.isNumeric && !hasOwnPassword, hasFocus: true };
+  const fieldOptions = {
+    username: card.username,
+    isNumeric: card.isNumeric && !hasOwnPassword,
+    hasFocus: true,
+  };
   return page(
     pageContext,
     t('link.title', { sender: pdfSenderLabel(card) }),
     html`${errorBox(pageContext, problem)}
 <p>${t(hasOwnPassword ? 'pdf.leadEither' : 'pdf.lead')}</p>
 <form method="post" class="stack">
-${passwordField(pageContext.language, field)}
+${passwordField(pageContext.language, fieldOptions)}
 <button type="submit">${t('link.open')}</button>
 </form>
 <p><a href="./${token}?forgot">${t('pdfPassword.forgot')}</a></p>

@@ -13,7 +13,7 @@ import { webmailTexts } from '../mailbox/texts.ts';
 const EXPIRY_DAYS = [1, 3, 7, 14, 30, 60];
 const DEFAULT_DAYS = 7;
 /** `withDate` replaces it with a `<time>` element. */
-const DATE = { date: '{{date}}' };
+const DATE_PLACEHOLDER = { date: '{{date}}' };
 
 /** `path` is the page's own, relative to the root. */
 export function recallPage(
@@ -66,14 +66,15 @@ function rowHtml(language: Language, row: RecallRow): Html {
   const stateText =
     readAtMs === undefined
       ? t(`recall.states.${key}`)
-      : withDate(language, t('recall.readOn', DATE), readAtMs);
-  const action = state === 'read' ? 'withdraw' : state === 'unread' || state === 'waiting' ? 'recall' : null;
+      : withDate(language, t('recall.readOn', DATE_PLACEHOLDER), readAtMs);
+  const recallAction = state === 'unread' || state === 'waiting' ? 'recall' : null;
+  const action = state === 'read' ? 'withdraw' : recallAction;
   return html`<li class="recipient">
 <h2>${address}</h2>
 ${wasNotRecalled === true && html`<p class="alert">${t('recall.tooLate')}</p>`}
 <p${isRemoved && new Html(' class="success"')}>${stateText}</p>
-${expiresAtMs !== undefined && html`<p class="hint">${withDate(language, t('recall.expiresOn', DATE), expiresAtMs)}</p>`}
-${pendingExpiryMs !== undefined && html`<p class="hint">${withDate(language, t('recall.expiryPending', DATE), pendingExpiryMs)}</p>`}
+${expiresAtMs !== undefined && html`<p class="hint">${withDate(language, t('recall.expiresOn', DATE_PLACEHOLDER), expiresAtMs)}</p>`}
+${pendingExpiryMs !== undefined && html`<p class="hint">${withDate(language, t('recall.expiryPending', DATE_PLACEHOLDER), pendingExpiryMs)}</p>`}
 ${part !== undefined && html`<p class="hint">${t(`recall.parts.${part}`)}</p>`}
 ${action && button(`${action} ${id}`, html`${t(`recall.${action}`)}<span class="unseen">: ${address}</span>`)}
 </li>`;

@@ -15,16 +15,22 @@ export type SignInError =
   | { readonly kind: 'expired' | 'unavailable' | 'hasTwoFactor' | 'notSent' | 'notAsked' | 'addressNeeded' }
   | { readonly kind: 'locked' | 'tooOften'; readonly waitMs: number };
 
-/** The user has done nothing wrong. */
-const NOTES: readonly SignInError['kind'][] = ['signedOut', 'messageNeedsPassword', 'accountNeedsPassword'];
+/** Shown as a note rather than as an error. */
+const INFORMATIONAL_KINDS: readonly SignInError['kind'][] = [
+  'signedOut',
+  'messageNeedsPassword',
+  'accountNeedsPassword',
+];
 
 export function problemBox(pageContext: PageContext, problem: SignInError | null): Html | null {
   if (problem === null) return null;
   const text = signInErrorText(pageContext, problem);
-  return NOTES.includes(problem.kind) ? html`<p class="note" role="status">${text}</p>` : alertBox(text);
+  return INFORMATIONAL_KINDS.includes(problem.kind)
+    ? html`<p class="note" role="status">${text}</p>`
+    : alertBox(text);
 }
 
-/** It has the focus while it is empty. */
+/** The email address input, which is focused if it is empty. */
 export function addressField({ language }: PageContext, address: string): Html {
   return html`<label for="address">${webmailTexts(language)('account.address')}</label>
 <input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${address === '' && new Html(' autofocus')}>`;

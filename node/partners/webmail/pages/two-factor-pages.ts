@@ -17,8 +17,8 @@ import { accountNav } from './navigation.ts';
 /** The prompt after the password: an app, email or recovery code, or a passkey. */
 export interface TwoFactorPrompt {
   readonly formToken: string;
-  /** The kind of code expected. `mailAway`: no gateway is connected to send the email. */
-  readonly code: 'app' | 'recovery' | 'mail' | 'mailAway';
+  /** The kind of code expected. `mailDelayed`: no gateway is connected to send the email. */
+  readonly code: 'app' | 'recovery' | 'mail' | 'mailDelayed';
   /** Null if the account has no passkey. */
   readonly passkey: PasskeyChallenge | null;
   /** Where to sign in instead, if the account's passkeys belong to another host name. */
@@ -26,11 +26,11 @@ export interface TwoFactorPrompt {
   readonly isWrong: boolean;
 }
 
-const LEADS = {
+const LEAD_TEXT_KEYS = {
   app: 'appLead',
   recovery: 'recoveryLead',
   mail: 'emailLead',
-  mailAway: 'emailDelayed',
+  mailDelayed: 'emailDelayed',
 } as const;
 
 export function twoFactorPromptPage(
@@ -45,7 +45,7 @@ export function twoFactorPromptPage(
     html`${isWrong ? alertBox(t('twoFactor.wrong')) : null}
 ${passkey && passkeyForm(pageContext, formToken, passkey, t('twoFactor.usePasskey'))}
 ${passkeyUrl ? html`<p class="note">${t('branding.passkeyElsewhere')} <a href="${passkeyUrl}">${t('branding.signInAt', { host: new URL(passkeyUrl).host })}</a></p>` : null}
-<p>${t(`twoFactor.${LEADS[code]}`)}</p>
+<p>${t(`twoFactor.${LEAD_TEXT_KEYS[code]}`)}</p>
 <form method="post" action="${pageContext.root}second" class="stack">
 ${tokenField(formToken)}
 <label for="code">${t('twoFactor.code')}</label>
@@ -118,10 +118,10 @@ ${accountNav(pageContext, formToken)}`,
   );
 }
 
-/** `uri` is the `otpauth:` URI, and `picture` its QR code as a `data:` URL. */
+/** `uri` is the `otpauth:` URI, and `qrCodeUrl` its QR code as a `data:` URL. */
 export function appPage(
   pageContext: PageContext,
-  { secret, uri, picture }: { readonly secret: string; readonly uri: string; readonly picture: string },
+  { secret, uri, qrCodeUrl }: { readonly secret: string; readonly uri: string; readonly qrCodeUrl: string },
   formToken: string,
   isWrong: boolean,
 ): string {
@@ -133,7 +133,7 @@ export function appPage(
 <p>${t('twoFactor.sameDevice')}</p>
 <p><a class="button" href="${uri}">${t('twoFactor.openApp')}</a></p>
 <p>${t('twoFactor.scanLead')}</p>
-<p><img src="${picture}" width="240" height="240" alt="${t('twoFactor.qrCode')}"></p>
+<p><img src="${qrCodeUrl}" width="240" height="240" alt="${t('twoFactor.qrCode')}"></p>
 <p>${t('twoFactor.typedKey')}: <code>${(secret.match(/.{4}/g) ?? []).join(' ')}</code></p>
 <form method="post" action="${pageContext.root}account/app" class="stack">
 ${tokenField(formToken)}
@@ -158,7 +158,8 @@ export function recoveryPage(pageContext: PageContext, codes: readonly string[])
 
 /** The data of a form that the script fills with the browser's passkey response (node/partners/webmail/assets/passkey.js). */
 export interface PasskeyChallenge {
-  readonly act: 'make' | 'use';
+  /** `make` registers a new passkey, and `use` authenticates with one. The script reads this value. */
+  readonly operation: 'make' | 'use';
   readonly challenge: string;
   readonly rpId: string;
   /** The ids of the existing passkeys. */
@@ -171,12 +172,12 @@ export interface PasskeyChallenge {
 function passkeyForm(
   { language, root, branding }: PageContext,
   formToken: string,
-  { act, challenge, rpId, credentialIds, account, user }: PasskeyChallenge,
+  { operation, challenge, rpId, credentialIds, account, user }: PasskeyChallenge,
   button: string,
 ): Html {
   const t = webmailTexts(language);
-  const action = act === 'use' ? 'second' : 'account/passkey';
-  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${credentialIds.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${branding.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+  const action = operation === 'use' ? 'second' : 'account/passkey';
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${operation}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${credentialIds.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${branding.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
 ${tokenField(formToken)}
 <input type="hidden" name="passkey" value="">
 <button type="submit">${button}</button>

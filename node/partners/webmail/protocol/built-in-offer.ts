@@ -1,4 +1,4 @@
-/** What a built-in server leaves in a file for its own gateway, instead of a token for an operator. */
+/** The pairing details that a built-in server writes to a file for its own gateway, instead of printing a token. */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';

@@ -90,4 +90,4 @@ export type Delivery = z.infer<typeof deliverySchema>;
 export const messageItemName = (spoolId: string, group: number): string => `m.${spoolId}.${group}`;
 
 /** The reverse; null for any other name. */
-export const spoolIdOfItem = (item: string): string | null => extractSpoolId(item.slice('m.'.length));
+export const parseItemSpoolId = (item: string): string | null => extractSpoolId(item.slice('m.'.length));

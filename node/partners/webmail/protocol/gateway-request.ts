@@ -7,7 +7,7 @@
  */
 import { z } from 'zod';
 import {
-  boxPrivateKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
   sealToPublicKey,
@@ -64,7 +64,7 @@ export async function callGateway<Params, Result>(
   async function send(forStandby: boolean): Promise<Partial<typeof UNKNOWN_ACCOUNT> | null> {
     const response = await parent.relay({ box, forStandby });
     if (response === null) return null;
-    const text = openWithPrivateKey(boxPrivateKey(privateKey), Buffer.from(response, 'base64url'));
+    const text = openWithPrivateKey(importBoxPrivateKey(privateKey), Buffer.from(response, 'base64url'));
     return JSON.parse(text.toString('utf8'));
   }
   const first = await send(false);

@@ -14,14 +14,14 @@ export interface GatewayTime {
 }
 
 export function createGatewayTime(): GatewayTime {
-  let last: { readonly atMs: number; readonly since: number } | null = null;
+  let last: { readonly atMs: number; readonly receivedAtMs: number } | null = null;
   return {
     record(field) {
       const atMs = Number(field);
-      if (Number.isSafeInteger(atMs) && atMs > 0) last = { atMs, since: performance.now() };
+      if (Number.isSafeInteger(atMs) && atMs > 0) last = { atMs, receivedAtMs: performance.now() };
     },
     now() {
-      const elapsedMs = last === null ? Number.POSITIVE_INFINITY : performance.now() - last.since;
+      const elapsedMs = last === null ? Number.POSITIVE_INFINITY : performance.now() - last.receivedAtMs;
       return last === null || elapsedMs > VALID_MS ? null : Math.round(last.atMs + elapsedMs);
     },
   };

@@ -9,17 +9,19 @@ export const INVITATION_ROUTE = `/${PATH}/:token`;
 export const INVITATION_TOKEN_CHARS_MAX = 430 + 1 + 200;
 
 export function invitationLink(url: string, address: string, password: string): string {
-  const [name, secret] = [address, password].map((text) => Buffer.from(text, 'utf8').toString('base64url'));
-  return `${url.replace(/\/+$/, '')}/${PATH}/${name}.${secret}`;
+  const [encodedAddress, encodedPassword] = [address, password].map((text) =>
+    Buffer.from(text, 'utf8').toString('base64url'),
+  );
+  return `${url.replace(/\/+$/, '')}/${PATH}/${encodedAddress}.${encodedPassword}`;
 }
 
 /** Returns null for an incomplete token. */
 export function readInvitation(
   token: string,
 ): { readonly address: string; readonly password: string } | null {
-  const [, name, secret] = TOKEN.exec(token) ?? [];
-  if (name === undefined || secret === undefined) return null;
-  const [address = '', password = ''] = [name, secret].map((text) =>
+  const [, encodedAddress, encodedPassword] = TOKEN.exec(token) ?? [];
+  if (encodedAddress === undefined || encodedPassword === undefined) return null;
+  const [address = '', password = ''] = [encodedAddress, encodedPassword].map((text) =>
     Buffer.from(text, 'base64url').toString('utf8'),
   );
   return { address, password };

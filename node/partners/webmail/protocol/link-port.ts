@@ -22,7 +22,7 @@ export const pollQuerySchema = z.object({
 });
 export const relayedResponseSchema = z.object({ box: sealedBoxSchema });
 export const leaseRequestSchema = z.strictObject({ holder: z.string().max(100) });
-export const seenRequestSchema = z.strictObject({ number: z.number().int() });
+export const cursorRequestSchema = z.strictObject({ number: z.number().int() });
 
 const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
 
@@ -87,14 +87,17 @@ export interface LinkPort {
   getItem(request: { params: ItemName }): SealedContent;
   /** `row` is JSON. */
   putItem(request: { params: ItemName; query: { row: string }; content: SealedContent }): void;
-  /** Those since the cursor `after`, or of the last day. `mark` is the next cursor. */
+  /** The failed sign-ins since the cursor `after`, or of the last day. `mark` is the next cursor. */
   failedSignIns(request: { query: { after: string } }): FailedSignIns & { mark: string };
   mergeFailedSignIns(request: { body: FailedSignIns }): void;
   /** The last change that was replicated from that store. */
-  getSeen(request: { params: { store: string } }): { number: number };
-  putSeen(request: { params: { store: string }; body: z.input<typeof seenRequestSchema> }): void;
+  getReplicationCursor(request: { params: { store: string } }): { number: number };
+  putReplicationCursor(request: {
+    params: { store: string };
+    body: z.input<typeof cursorRequestSchema>;
+  }): void;
   /** The rows whose files are missing from the disk. */
-  lostRows(): { rows: readonly ReplicatedRow[] };
+  listLostRows(): { rows: readonly ReplicatedRow[] };
 }
 
 interface LinkRoute<Response> {
@@ -146,7 +149,7 @@ export const LINK_ROUTES: {
     }),
   },
   mergeFailedSignIns: { method: 'PUT', path: '/failed-sign-ins', response: 'empty' },
-  getSeen: { method: 'GET', path: '/seen/:store', response: z.object({ number: z.number() }) },
-  putSeen: { method: 'PUT', path: '/seen/:store', response: 'empty' },
-  lostRows: { method: 'GET', path: '/lost', response: z.object({ rows: z.array(rowSchema) }) },
+  getReplicationCursor: { method: 'GET', path: '/seen/:store', response: z.object({ number: z.number() }) },
+  putReplicationCursor: { method: 'PUT', path: '/seen/:store', response: 'empty' },
+  listLostRows: { method: 'GET', path: '/lost', response: z.object({ rows: z.array(rowSchema) }) },
 };

@@ -1,7 +1,7 @@
 /**
- * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest, and a card
- * that is encrypted under the token. The card lets the page name the sender and offer the right sign-in methods. The link
- * alone opens nothing.
+ * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest, and a card:
+ * a small record, encrypted under the token, with which the page names the sender and offers the right sign-in
+ * methods. The link alone gives no access to the message.
  */
 import {
   createCipheriv,
@@ -105,7 +105,7 @@ export function signGrant(
   return { mailbox, opened, sender, signIn, mac };
 }
 
-export const isAuthentic = (linkKey: Uint8Array, grant: Grant): boolean =>
+export const isAuthenticGrant = (linkKey: Uint8Array, grant: Grant): boolean =>
   timingSafeEqual(
     hash('sha256', grant.mac, 'buffer'),
     hash('sha256', signGrant(linkKey, grant).mac, 'buffer'),

@@ -18,7 +18,7 @@ const resultFields = {
 };
 
 /** How long an emailed code is valid. */
-export const CODE_MINUTES = 10;
+export const EMAIL_CODE_VALID_MINUTES = 10;
 
 export const noteSchema = z.discriminatedUnion('note', [
   /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */

@@ -8,7 +8,7 @@ import { REQUEST_ID, sealedBoxSchema } from './gateway-request.ts';
 const count = z.number().nonnegative();
 
 /**
- * What this release's server understands, beyond the first releases.
+ * The optional protocol features that this release's server supports.
  *
  * `open-settings`: it ignores settings that it does not know.
  * `host-certificates`: it accepts `PUT /hosts`.

@@ -70,11 +70,19 @@ export const sharedSettingsSchema = z.object({
 
 export type SharedSettings = z.infer<typeof sharedSettingsSchema>;
 
-const BASIC_FIELDS = new Set<string>(
-  'v url looks nameKey spoolKey charactersMin secondFactor keepDays filesMax attachmentsBytesMax domains'.split(
-    ' ',
-  ),
-);
+const BASIC_FIELDS = new Set<string>([
+  'v',
+  'url',
+  'looks',
+  'nameKey',
+  'spoolKey',
+  'charactersMin',
+  'secondFactor',
+  'keepDays',
+  'filesMax',
+  'attachmentsBytesMax',
+  'domains',
+]);
 
 /** The fields that every release accepts. */
 export const pickBasicSettings = (settings: object): object =>

@@ -57,7 +57,7 @@ const codeMessageSchema = z.object({
 
 export type CodeMessage = z.infer<typeof codeMessageSchema>;
 
-/** `message` is null if the address has none. The request is made anyway, so that it takes as long. */
+/** `message` is null if the address has none. The request is made anyway, so that timing reveals nothing. */
 const addressParams = z.object({ address: z.string().max(320), message: codeMessageSchema.nullable() });
 
 export type AddressParams = z.infer<typeof addressParams>;
@@ -84,8 +84,8 @@ export const VERIFY_SHORT_PASSWORD = defineRequest(
 );
 
 /**
- * Asks a sender to issue a new password: the one in `grant`, or else the one who passed on the last. Without a grant, the
- * response does not reveal whether the address has an account.
+ * Asks a sender to issue a new password: the sender in `grant`, or else the one who received the last
+ * password. Without a grant, the response does not reveal whether the address has an account.
  */
 export const ASK_FOR_PASSWORD = defineRequest(
   'ask-for-password',

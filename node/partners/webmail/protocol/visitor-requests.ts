@@ -1,5 +1,5 @@
 /**
- * What the contact page and upload links request from a gateway. A visitor is an external user who writes without an
+ * The gateway requests of the contact page and of upload links. A visitor is an external user who writes without an
  * account. Tickets and permits are sealed by the gateways, so a webmail server cannot read or forge them.
  */
 import { z } from 'zod';
@@ -7,12 +7,13 @@ import { LANGUAGES } from '#domain/kernel/language.ts';
 import { limitReachedSchema } from '#domain/partners/contact/sending-limits.ts';
 import { UPLOAD_TOKEN } from './visitor-links.ts';
 
-const sealed = z.string().max(3000);
+const sealedSchema = z.string().max(3000);
 const language = z.enum(LANGUAGES);
 /** The browser's IP address. */
 const peer = z.string().max(100);
 const uploadToken = z.string().regex(UPLOAD_TOKEN);
-const outcome = <const Kind extends string>(...kinds: [Kind, ...Kind[]]) => z.object({ kind: z.enum(kinds) });
+const outcomeSchema = <const Kind extends string>(...kinds: [Kind, ...Kind[]]) =>
+  z.object({ kind: z.enum(kinds) });
 
 /** What a visitor chose and entered on a domain's contact page. */
 const contactFields = {
@@ -21,8 +22,8 @@ const contactFields = {
   address: z.string().max(320),
 };
 
-/** What entitles a visitor to write: the ticket for a correct code, or the token of an upload link. */
-const passSchema = z.union([z.object({ ticket: sealed }), z.object({ link: uploadToken })]);
+/** A visitor's credential for writing: the ticket for a correct code, or the token of an upload link. */
+const passSchema = z.union([z.object({ ticket: sealedSchema }), z.object({ link: uploadToken })]);
 export type VisitorPass = z.infer<typeof passSchema>;
 
 /** Emails a code to the address that a visitor entered. */
@@ -31,7 +32,7 @@ export const SEND_CONTACT_CODE = {
   params: z.object({ ...contactFields, peer, language }),
   result: z.union([
     z.object({ kind: z.literal('tooManyCodes'), waitMs: z.number() }),
-    outcome('sent', 'noMailbox', 'badAddress', 'ownAddress'),
+    outcomeSchema('sent', 'noMailbox', 'badAddress', 'ownAddress'),
   ]),
 };
 
@@ -39,8 +40,8 @@ export const CHECK_CONTACT_CODE = {
   name: 'contact.checkCode',
   params: z.object({ ...contactFields, code: z.string().max(40) }),
   result: z.union([
-    z.object({ kind: z.literal('correct'), ticket: sealed }),
-    outcome('wrongCode', 'codeExpired'),
+    z.object({ kind: z.literal('correct'), ticket: sealedSchema }),
+    outcomeSchema('wrongCode', 'codeExpired'),
   ]),
 };
 
@@ -74,7 +75,7 @@ export const ADMIT_MESSAGE = {
     language,
   }),
   result: z.union([
-    z.object({ kind: z.literal('admitted'), permit: sealed }),
+    z.object({ kind: z.literal('admitted'), permit: sealedSchema }),
     limitReachedSchema.extend({ kind: z.literal('limited') }),
     closedPassSchema,
   ]),
@@ -91,7 +92,7 @@ export const MANAGE_UPLOAD_LINK = {
       issuedTo: z.string(),
       expiresAtMs: z.number(),
     }),
-    outcome('unknown'),
+    outcomeSchema('unknown'),
   ]),
 };
 

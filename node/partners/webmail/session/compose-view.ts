@@ -14,7 +14,7 @@ import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { ComposeForm } from '#node/partners/webmail/compose/compose-form.ts';
 import {
   type Contact,
-  findAuthorSpelling,
+  findAuthorContact,
   knownContacts,
   unreachableRecipients,
 } from '#node/partners/webmail/compose/contacts.ts';
@@ -40,7 +40,7 @@ interface ComposeState {
 
 export interface ComposeView {
   readonly limits: ComposeLimits;
-  formToken(): string;
+  getFormToken(): string;
   /** The possible recipients. */
   listContacts(): Promise<readonly Contact[]>;
   /** The message being replied to or forwarded, which the caller must close. Null if there is none or it is gone. */
@@ -49,10 +49,10 @@ export interface ComposeView {
     form: Pick<ComposeForm, 'kind' | 'about'>,
   ): Promise<OriginalMessage | null>;
   /** The partner's name and address for the From field. */
-  author(original: OriginalMessage | null): Promise<Contact>;
+  getAuthor(original: OriginalMessage | null): Promise<Contact>;
   /** The recipients outside the organisation who will not receive this reply, or empty. */
-  leftOut(kind: ComposeForm['kind'], original: OriginalMessage | null): string;
-  problem(request: FastifyRequest, problem: FormProblem | LimitReached): string;
+  formatUnreachableRecipients(kind: ComposeForm['kind'], original: OriginalMessage | null): string;
+  describeProblem(request: FastifyRequest, problem: FormProblem | LimitReached): string;
   show(
     request: FastifyRequest,
     reply: FastifyReply,
@@ -65,18 +65,18 @@ export const requestLanguage = (request: FastifyRequest): Language =>
   request.headers[LANGUAGE_HEADER] as Language;
 
 export function createComposeView(session: Session): ComposeView {
-  const { shared } = session.start;
+  const { shared } = session.config;
   const limits = {
     filesMax: shared.filesMax,
     bytesMax: shared.attachmentsBytesMax,
     messageBytesMax: MESSAGE_BYTES_MAX,
   };
   const deriveSecret = (purpose: string): string =>
-    createHmac('sha256', session.privateKey()).update(purpose).digest('base64url').slice(0, 22);
-  const listContacts = async () => knownContacts(await latestHeaders(session.mailbox()), shared.domains);
-  const leftOut: ComposeView['leftOut'] = (kind, original) => {
+    createHmac('sha256', session.getPrivateKey()).update(purpose).digest('base64url').slice(0, 22);
+  const listContacts = async () => knownContacts(await latestHeaders(session.getMailbox()), shared.domains);
+  const formatUnreachableRecipients: ComposeView['formatUnreachableRecipients'] = (kind, original) => {
     if (original === null || (kind !== 'answer' && kind !== 'all')) return '';
-    const partner = { address: session.start.address, domains: shared.domains };
+    const partner = { address: session.config.address, domains: shared.domains };
     return unreachableRecipients(kind === 'all', original, partner)
       .map(formatDisplayedAddress)
       .join(', ');
@@ -84,20 +84,20 @@ export function createComposeView(session: Session): ComposeView {
   return {
     limits,
     listContacts,
-    leftOut,
-    async author(original) {
-      const headers = await latestHeaders(session.mailbox());
-      return findAuthorSpelling(original ? [original.header, ...headers] : headers, session.start.address);
+    formatUnreachableRecipients,
+    async getAuthor(original) {
+      const headers = await latestHeaders(session.getMailbox());
+      return findAuthorContact(original ? [original.header, ...headers] : headers, session.config.address);
     },
-    formToken: () => deriveSecret('form'),
+    getFormToken: () => deriveSecret('form'),
     openOriginal: async (request, { kind, about }) =>
       about === ''
         ? null
-        : loadOriginal(session.mailbox(), about, kind, requestLanguage(request), sessionTimeZone(session)),
-    problem: (request, problem) => problemText(requestLanguage(request), problem, limits),
+        : loadOriginal(session.getMailbox(), about, kind, requestLanguage(request), sessionTimeZone(session)),
+    describeProblem: (request, problem) => problemText(requestLanguage(request), problem, limits),
     async show(request, reply, status, state) {
       const { form, draft, original, error = null, notice = null, submission = newUploadId() } = state;
-      const page = composePage(session.pageContext(request, null), {
+      const page = composePage(session.buildPageContext(request, null), {
         form,
         draft,
         original,
@@ -107,9 +107,9 @@ export function createComposeView(session: Session): ComposeView {
         limits,
         contacts: await listContacts(),
         formToken: deriveSecret('form'),
-        owner: deriveSecret('owner'),
+        storageId: deriveSecret('owner'),
         sessionToken: session.formToken,
-        leftOut: leftOut(form.kind, original),
+        leftOut: formatUnreachableRecipients(form.kind, original),
       });
       return sendPage(reply, status, page);
     },
@@ -117,6 +117,6 @@ export function createComposeView(session: Session): ComposeView {
 }
 
 async function latestHeaders(mailbox: OpenMailbox): Promise<MessageHeader[]> {
-  const rows = await mailbox.rows('inbox');
+  const rows = await mailbox.listRows('inbox');
   return (await mailbox.withHeaders(rows.slice(0, MESSAGES_MAX))).map(({ header }) => header);
 }

@@ -27,15 +27,19 @@ export async function withMessage(
 ): Promise<FastifyReply> {
   // Reject prefetches, since a page shown later from the cache would not be marked as read.
   if (request.headers['sec-purpose'] !== undefined) return reply.code(503).send();
-  const message = await session.mailbox().message(request.params.name);
+  const message = await session.getMailbox().openMessage(request.params.name);
   if (!message) return sendRemoved(session, request, reply);
   let isStreamed = false;
   try {
     const { name, readAtMs } = message.row;
     // Mark it as read before showing anything, so that it can no longer be recalled.
     const isFirstRead = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
-    if (isFirstRead) for (const _ of message.octets.chunks()); // Throws for a damaged message, which must not count as read.
-    if (isFirstRead && !(await session.parent.mark({ name, what: 'read' })))
+    if (isFirstRead) {
+      for (const _chunk of message.octets.chunks()) {
+        // Reading throws for a damaged message, which must not count as read.
+      }
+    }
+    if (isFirstRead && !(await session.parent.setFlag({ name, flag: 'read' })))
       return sendRemoved(session, request, reply);
     return await respond(message, (bytes) => {
       isStreamed = true;
@@ -52,9 +56,9 @@ async function sendRemoved(
   request: FastifyRequest<MessageRoute>,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const removal = await session.parent.removal({ name: request.params.name });
+  const removal = await session.parent.getRemovalReason({ name: request.params.name });
   if (removal === null) return sendNotFound(session, request, reply);
-  return sendPage(reply, 404, removedPage(session.pageContext(request, null), removal));
+  return sendPage(reply, 404, removedPage(session.buildPageContext(request, null), removal));
 }
 
 /** An image or frame embedded in some message must not mark messages as read. */
@@ -62,9 +66,9 @@ export const isOpenedByReader = ({ headers }: Pick<FastifyRequest, 'headers'>): 
   ['document', undefined].includes(headers['sec-fetch-dest'] as string | undefined);
 
 export function sendNotFound(session: Session, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-  const pageContext = session.pageContext(request, null);
-  const { address, ofPdf } = session.start;
-  const isLink = request.routeOptions.url === '/letters/:name' && !ofPdf;
+  const pageContext = session.buildPageContext(request, null);
+  const { address, isPdfMailbox } = session.config;
+  const isLink = request.routeOptions.url === '/letters/:name' && !isPdfMailbox;
   const page = isLink
     ? notInMailboxPage(pageContext, { address, next: requestPath(request).slice(1) }, session.formToken)
     : notFoundPage(pageContext);

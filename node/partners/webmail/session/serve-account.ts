@@ -24,18 +24,19 @@ import { openSignIn, parseUserAgent } from './sign-in-details.ts';
 const SESSION_ID = /^[0-9a-f]{16}$/;
 
 export function serveAccount(app: FastifyInstance, session: Session): void {
-  const { start, parent, formToken } = session;
+  const { config, parent, formToken } = session;
 
   app.get('/account', async (request, reply) => {
-    const rows = await parent.signIns({});
+    const rows = await parent.listSignIns({});
     const signIns = rows.flatMap(({ id, atMs, about, isOpen }) => {
-      const facts = openSignIn(about, session.keyring.getKey('password'));
-      if (!facts) return [];
-      const state = id === start.id ? ('here' as const) : isOpen ? ('open' as const) : ('ended' as const);
-      return [{ id, atMs, peer: facts.peer, ...parseUserAgent(facts.browser), state }];
+      const details = openSignIn(about, session.keyring.getKey('password'));
+      if (!details) return [];
+      const otherState = isOpen ? ('open' as const) : ('ended' as const);
+      const state = id === config.id ? ('current' as const) : otherState;
+      return [{ id, atMs, ipAddress: details.peer, ...parseUserAgent(details.browser), state }];
     });
-    const pageContext = session.pageContext(request, 'account');
-    return sendPage(reply, 200, accountPage(pageContext, session.start.address, signIns, formToken));
+    const pageContext = session.buildPageContext(request, 'account');
+    return sendPage(reply, 200, accountPage(pageContext, session.config.address, signIns, formToken));
   });
 
   app.post('/account/end', async (request, reply) => {
@@ -46,36 +47,36 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   });
 
   app.get('/account/delete', async (request, reply) =>
-    sendPage(reply, 200, deletePage(session.pageContext(request, 'account/delete'), formToken, false)),
+    sendPage(reply, 200, deletePage(session.buildPageContext(request, 'account/delete'), formToken, false)),
   );
 
   app.post('/account/delete', async (request, reply) => {
     const form = readVerifiedForm(request, session);
-    const pageContext = session.pageContext(request, 'account/delete');
-    if (!form || !(await session.isPassword(form.get('password') ?? '')))
+    const pageContext = session.buildPageContext(request, 'account/delete');
+    if (!form || !(await session.verifyPassword(form.get('password') ?? '')))
       return sendPage(reply, 403, deletePage(pageContext, formToken, true));
     await parent.closeAccount({});
-    session.endAfter(reply);
+    session.exitAfterResponse(reply);
     return sendPage(reply, 200, deletedPage(pageContext));
   });
 }
 
 /** Changes the password, after the first sign-in or on request. The gateways never learn the new one. */
 export function servePassword(app: FastifyInstance, session: Session): void {
-  const { formToken, start, parent } = session;
-  const { charactersMin } = start.shared;
+  const { formToken, config, parent } = session;
+  const { charactersMin } = config.shared;
 
   async function checkNewPassword(
     password: string,
     confirmation: string,
   ): Promise<AccountPasswordForm['problem']> {
     if (password !== confirmation) return 'differ';
-    const ownAddresses = [session.start.address];
+    const ownAddresses = [session.config.address];
     const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, ownAddresses);
     if (problem) return problem;
     if (await isGuessable(password, ownAddresses)) return 'too-simple';
     // Others may know the issued password, so it cannot be chosen again.
-    const isIssuedPassword = session.mustChange && (await session.isPassword(password));
+    const isIssuedPassword = session.mustChangePassword && (await session.verifyPassword(password));
     return isIssuedPassword ? 'too-simple' : null;
   }
 
@@ -85,9 +86,9 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     problem: AccountPasswordForm['problem'],
     isWrong = false,
   ): FastifyReply {
-    const { mustChange: isFirst, start } = session;
-    const form = { charactersMin, formToken, problem, isFirst, isWrong, address: start.address };
-    const page = passwordPage(session.pageContext(request, 'password'), form);
+    const { mustChangePassword: isFirstSignIn, config } = session;
+    const form = { charactersMin, formToken, problem, isFirstSignIn, isWrong, address: config.address };
+    const page = passwordPage(session.buildPageContext(request, 'password'), form);
     return sendPage(reply, problem || isWrong ? 422 : 200, page);
   }
 
@@ -97,12 +98,13 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const fields = readVerifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     // Require the current password, so that someone who finds an unlocked phone cannot take over the mailbox.
-    const isOwner = session.mustChange || (await session.isPassword(fields.get('current') ?? ''));
+    const isOwner = session.mustChangePassword || (await session.verifyPassword(fields.get('current') ?? ''));
     if (!isOwner) return show(request, reply, null, true);
     const password = fields.get('password') ?? '';
     const problem = await checkNewPassword(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
-    const isAwaitingMail = session.mustChange && session.isInvited && (await parent.items({})).length === 0;
+    const isAwaitingMail =
+      session.mustChangePassword && session.isInvited && (await parent.listItems({})).length === 0;
     await session.setPassword(password);
     return reply.redirect(isAwaitingMail ? './fetching' : `.${session.nextPath}`, 303);
   });
@@ -113,7 +115,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
  * private key is neither stored nor sent.
  */
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
-  const { start, parent, formToken } = session;
+  const { config, parent, formToken } = session;
   const composeView = createComposeView(session);
   root.register(async (app) => {
     app.addContentTypeParser(
@@ -123,22 +125,23 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
     );
 
     app.get('/own-key', async (request, reply) =>
-      sendPage(reply, 200, ownKeyPage(session.pageContext(request, null), formToken, null)),
+      sendPage(reply, 200, ownKeyPage(session.buildPageContext(request, null), formToken, null)),
     );
 
     app.post('/own-key', async (request, reply) => {
-      const pageContext = session.pageContext(request, null);
+      const pageContext = session.buildPageContext(request, null);
       const form = await parseMultipartForm(request);
       const file = form?.get('key');
       if (form?.get('token') !== formToken || !(file instanceof File))
         return sendPage(reply, 422, ownKeyPage(pageContext, formToken, 'unknown'));
       const bytes = new Uint8Array(await file.arrayBuffer());
-      const problem = await checkOwnKey(bytes, start.address, Date.now());
+      const problem = await checkOwnKey(bytes, config.address, Date.now());
       if (problem !== null) return sendPage(reply, 422, ownKeyPage(pageContext, formToken, problem));
       const upload = newUploadId();
       const recipients = (await composeView.listContacts()).map((contact) => contact.address).slice(0, 1);
-      const header = { v: 1, recipients, peerAddress: start.peer } as const;
-      await (await getComposer(session).files()).key(upload, header, bytes);
+      const header = { v: 1, recipients, peerAddress: config.peer } as const;
+      const uploads = await getComposer(session).getUploads();
+      await uploads.writeKey(upload, header, bytes);
       const isCollected = await parent.sendKey({ upload });
       return sendPage(reply, 200, ownKeySentPage(pageContext, formToken, isCollected));
     });

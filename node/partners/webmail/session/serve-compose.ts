@@ -18,7 +18,7 @@ import {
   readForm,
 } from '#node/partners/webmail/compose/compose-form.ts';
 import { getComposer } from '#node/partners/webmail/compose/composer.ts';
-import { isInDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
+import { internalCoRecipients, isInDomains } from '#node/partners/webmail/compose/contacts.ts';
 import { NO_DRAFT, newUploadId, readDraftRef } from '#node/partners/webmail/compose/drafts.ts';
 import type { OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/compose-pages.ts';
@@ -31,18 +31,18 @@ import { listUncollectedNames, readVerifiedForm, type Session } from './session.
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
-  const { start, parent } = session;
-  const { shared } = start;
+  const { config, parent } = session;
+  const { shared } = config;
   const composeView = createComposeView(session);
   /** A function, because the address is known only after signing in. */
-  const partner = () => ({ address: start.address, domains: shared.domains });
-  let uploads = 0;
+  const getPartner = () => ({ address: config.address, domains: shared.domains });
+  let activeUploads = 0;
 
   /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
-      await getComposer(session).files();
-      return await parent.hasRoom({ sizeBytes });
+      await getComposer(session).getUploads();
+      return await parent.hasDiskSpace({ sizeBytes });
     } catch {
       return false;
     }
@@ -76,7 +76,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     original: OriginalMessage | null,
   ): Promise<FastifyReply> {
     const originalAddresses = original
-      ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, partner())]
+      ? [original.header.writer, ...original.replyTo, ...internalCoRecipients(original.header, getPartner())]
       : [];
     const contacts = (await composeView.listContacts()).map((contact) => contact.address);
     const allowedRecipients = [
@@ -84,38 +84,43 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       ...originalAddresses.filter((recipient) => isInDomains(recipient, shared.domains)),
     ].map(addressKey);
     const isAllowed = (recipient: string): boolean => allowedRecipients.includes(addressKey(recipient));
-    const { address } = start;
-    const author = await composeView.author(original);
-    const leftOut = composeView.leftOut(kind, original);
-    let sent = EMPTY_FORM;
+    const { address } = config;
+    const author = await composeView.getAuthor(original);
+    const leftOut = composeView.formatUnreachableRecipients(kind, original);
+    let submittedForm = EMPTY_FORM;
     const upload = newUploadId();
-    const { files, drafts, collectedIds, getSealing } = getComposer(session);
+    const { getUploads, drafts, collectedIds, getSealing } = getComposer(session);
     const { signIn, publicKey } = await getSealing(name);
     const uploaded = await receiveUpload(request.raw, request.headers, {
-      file: (await files()).createMessage(
+      file: (await getUploads()).createMessage(
         upload,
         () => ({
           v: 1,
-          recipients: [...sent.to, ...sent.cc],
-          peerAddress: start.peer,
-          ...(start.ofPdf && { pdfProof: start.pdfProof }),
+          recipients: [...submittedForm.to, ...submittedForm.cc],
+          peerAddress: config.peer,
+          ...(config.isPdfMailbox && { pdfProof: config.pdfProof }),
         }),
         (sizeBytes, count) => ({
-          ...buildSentHeader(sent, author.address, sizeBytes, count + (original?.forwarded.length ?? 0)),
+          ...buildSentHeader(
+            submittedForm,
+            author.address,
+            sizeBytes,
+            count + (original?.forwarded.length ?? 0),
+          ),
           from: formatDisplayedAddress(author),
           ...(leftOut !== '' && { leftOut }),
         }),
         publicKey,
       ),
       limits: composeView.limits,
-      formToken: composeView.formToken(),
+      formToken: composeView.getFormToken(),
       fieldsFirst: true,
       forwarded: original?.forwarded ?? [],
       mayBeEmpty: kind === 'forward',
       buildHeader(fields) {
         const form = readForm(fields);
         if (!form || ![...form.to, ...form.cc].every(isAllowed) || form.to.length === 0) return 'noRecipient';
-        sent = form;
+        submittedForm = form;
         return {
           from: author.address,
           fromName: author.name,
@@ -131,13 +136,13 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     });
     const { fields, message } = uploaded;
     const draft = readDraftRef(fields);
-    const showAgain = (
+    const showFormWithError = (
       problem: FormProblem | LimitReached,
       status: number,
       submission?: string,
     ): Promise<FastifyReply> => {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
-      const error = composeView.problem(request, problem);
+      const error = composeView.describeProblem(request, problem);
       return composeView.show(request, reply, status, {
         form,
         draft,
@@ -148,22 +153,23 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     };
     if (uploaded.kind === 'refused') {
       const { problem } = uploaded;
-      if (problem !== 'otherLetter') return showAgain(problem, problem === 'unavailableText' ? 503 : 422);
-      const page = otherAccountPage(session.pageContext(request, null), message);
+      if (problem !== 'otherLetter')
+        return showFormWithError(problem, problem === 'unavailableText' ? 503 : 422);
+      const page = otherAccountPage(session.buildPageContext(request, null), message);
       return sendPage(reply, 422, page);
     }
     const { submission, content } = uploaded;
-    const { message: _, ...envelope } = sent;
+    const { message: _, ...envelope } = submittedForm;
     const id = deriveId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
     try {
       const result = await parent.send({ id, upload, signIn });
-      if (typeof result === 'object') return await showAgain(result, 429, submission);
+      if (typeof result === 'object') return await showFormWithError(result, 429, submission);
       if (result) collectedIds.add(id);
     } catch {
-      return showAgain('unavailableText', 503, submission);
+      return showFormWithError('unavailableText', 503, submission);
     }
     // The message has been submitted, so a failed cleanup is not an error.
-    if (kind === 'answer' || kind === 'all') await parent.mark({ name, what: 'answered' }).catch(() => {});
+    if (kind === 'answer' || kind === 'all') await parent.setFlag({ name, flag: 'answered' }).catch(() => {});
     await drafts.remove(draft.name).catch(() => {});
     return reply.redirect(`./written/${id}/sent`, 303);
   }
@@ -193,7 +199,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
         const initialValues =
           original && !savedDraft && form.kind !== 'new'
-            ? createInitialForm(form.kind, form.about, original.header, partner(), original.replyTo)
+            ? createInitialForm(form.kind, form.about, original.header, getPartner(), original.replyTo)
             : form;
         const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
         return await composeView.show(request, reply, 200, state);
@@ -204,10 +210,10 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
     app.post('/write', async (request, reply) => {
       const sizeBytes = Number(request.headers['content-length'] ?? 0);
-      const canAccept = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
+      const canAccept = activeUploads < UPLOADS_MAX && (await isReady(sizeBytes));
       if (!canAccept) {
         const fields = await readFields(request.raw, request.headers);
-        const error = composeView.problem(request, 'unavailableText');
+        const error = composeView.describeProblem(request, 'unavailableText');
         const form = readForm(fields) ?? EMPTY_FORM;
         return composeView.show(request, reply, 503, {
           form,
@@ -216,17 +222,17 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
           error,
         });
       }
-      uploads += 1;
+      activeUploads += 1;
       try {
         return await handleSubmission(request, reply);
       } finally {
-        uploads -= 1;
+        activeUploads -= 1;
       }
     });
 
     app.get<{ Params: { id: string } }>('/written/:id/sent', async (request, reply) => {
       const { id } = request.params;
-      const message = await session.mailbox().message(`s.${id}`);
+      const message = await session.getMailbox().openMessage(`s.${id}`);
       message?.close();
       const isCollected =
         getComposer(session).collectedIds.has(id) ||
@@ -235,7 +241,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const leftOut = message?.header.leftOut ?? '';
       const recipients = [to, cc].filter((field) => field !== '').join(', ');
       const page = sentPage(
-        session.pageContext(request, null),
+        session.buildPageContext(request, null),
         { recipients, isCollected, leftOut },
         session.formToken,
       );
@@ -252,8 +258,8 @@ function serveDrafts(app: FastifyInstance, session: Session, composeView: Compos
   app.post('/draft', async (request, reply) => {
     const fields = await readFields(request.raw, request.headers);
     const form = readForm(fields);
-    if (!form || fields.get('token') !== composeView.formToken()) {
-      const page = otherAccountPage(session.pageContext(request, null), fields.get('message') ?? '');
+    if (!form || fields.get('token') !== composeView.getFormToken()) {
+      const page = otherAccountPage(session.buildPageContext(request, null), fields.get('message') ?? '');
       return sendPage(reply, 422, page);
     }
     const draft = readDraftRef(fields);
@@ -270,14 +276,17 @@ function serveDrafts(app: FastifyInstance, session: Session, composeView: Compos
     } catch {
       // The disk is full or the server is stopping, so show the form again with the text.
       const isFull = await session.parent.isFull({}).catch(() => false);
-      const error = composeView.problem(request, isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText');
+      const error = composeView.describeProblem(
+        request,
+        isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText',
+      );
       return composeView.show(request, reply, 503, { form, draft, original: null, error });
     }
   });
 
   app.get('/drafts', async (request, reply) => {
     const list = await getComposer(session).drafts.list();
-    return sendPage(reply, 200, draftsPage(session.pageContext(request, null), list, session.formToken));
+    return sendPage(reply, 200, draftsPage(session.buildPageContext(request, null), list, session.formToken));
   });
 
   app.post('/drafts', async (request, reply) => {

@@ -8,16 +8,16 @@ const REFRESH_SECONDS = 2;
 const WAIT_MS_MAX = 120_000;
 
 export function serveFirstMessage(app: FastifyInstance, session: Session): void {
-  let untilMs: number | undefined;
+  let deadlineMs: number | undefined;
   app.get('/fetching', async (request, reply) => {
-    untilMs ??= performance.now() + WAIT_MS_MAX;
-    const [first, second] = await session.mailbox().rows('inbox');
+    deadlineMs ??= performance.now() + WAIT_MS_MAX;
+    const [first, second] = await session.getMailbox().listRows('inbox');
     if (first) return reply.redirect(second ? './inbox' : `./letters/${first.name}`, 303);
-    if (performance.now() > untilMs) return reply.redirect('./inbox', 303);
+    if (performance.now() > deadlineMs) return reply.redirect('./inbox', 303);
     return sendPage(
       reply.header('refresh', REFRESH_SECONDS),
       200,
-      fetchingPage(session.pageContext(request, null)),
+      fetchingPage(session.buildPageContext(request, null)),
     );
   });
 }

@@ -15,25 +15,26 @@ import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
 import { listUncollectedNames, readVerifiedForm, type Session, sessionTimeZone } from './session.ts';
 
 async function saveIndex(session: Session): Promise<void> {
-  const created = await session.mailbox().newIndex();
+  const created = await session.getMailbox().buildIndex();
   if (!created) return;
   const upload = newUploadId();
   const header = buildSentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
-  const { signIn, publicKey } = session.keyring.sealing();
-  await (await getComposer(session).files()).draft(upload, header, created.content, publicKey);
-  await session.parent.keepDraft({ name: `c.${upload}`, base: 0, upload, signIn });
+  const { signIn, publicKey } = session.keyring.getSealing();
+  const uploads = await getComposer(session).getUploads();
+  await uploads.writeDraft(upload, header, created.content, publicKey);
+  await session.parent.saveDraft({ name: `c.${upload}`, baseVersion: 0, upload, signIn });
   await removeAll(session, created.replaced);
 }
 
 /** Called after deleting messages, so that no trace of them remains. */
 async function dropIndex(session: Session): Promise<void> {
-  const items = await session.parent.items({});
+  const items = await session.parent.listItems({});
   const indexes = items.map(({ name }) => name).filter((name) => name.startsWith('c.'));
   await removeAll(session, indexes);
 }
 
 async function removeAll({ parent }: Session, names: readonly string[]): Promise<void> {
-  for (const name of names) await parent.mark({ name, what: 'gone' });
+  for (const name of names) await parent.setFlag({ name, flag: 'gone' });
 }
 
 const PAGE_SIZE = 50;
@@ -49,29 +50,29 @@ const firstValue = (value: string | string[] | undefined): string =>
 
 export function serveFolders(app: FastifyInstance, session: Session): void {
   async function listPage(folder: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
-    const mailbox = session.mailbox();
-    const rows = await mailbox.rows(folder);
+    const mailbox = session.getMailbox();
+    const rows = await mailbox.listRows(folder);
     const searchText = firstValue(query.q).trim();
     const matches = createMessageFilter(searchText);
     const matching = matches && (await mailbox.withHeaders(rows)).filter(({ header }) => matches(header));
     // The index is only a cache, so a failure can be ignored.
     if (matching) saveIndex(session).catch(() => {});
     const count = matching?.length ?? rows.length;
-    const pages = Math.max(1, Math.ceil(count / PAGE_SIZE));
-    const page = Math.min(pages, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
+    const pageCount = Math.max(1, Math.ceil(count / PAGE_SIZE));
+    const page = Math.min(pageCount, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
     const from = (page - 1) * PAGE_SIZE;
     const to = page * PAGE_SIZE;
     const messages = matching?.slice(from, to) ?? (await mailbox.withHeaders(rows.slice(from, to)));
-    const domain = domainForHost(session.start.shared, request.host) ?? messages[0]?.header.from;
-    return messageListPage(session.pageContext(request, folder, domain), {
+    const domain = domainForHost(session.config.shared, request.host) ?? messages[0]?.header.from;
+    return messageListPage(session.buildPageContext(request, folder, domain), {
       folder,
       page,
-      pages,
+      pageCount,
       isEmpty: rows.length === 0,
       messages,
       search: matching && { query: searchText, matchCount: count },
-      waiting: folder === 'sent' ? await listUncollectedNames(session.parent) : [],
-      locked: folder === 'inbox' ? await session.parent.locked({}) : [],
+      pendingNames: folder === 'sent' ? await listUncollectedNames(session.parent) : [],
+      locked: folder === 'inbox' ? await session.parent.listLocked({}) : [],
       formToken: session.formToken,
       nowMs: Date.now(),
       timeZone: sessionTimeZone(session),
@@ -94,8 +95,8 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
 
   /** Names that are not in this mailbox are ignored. */
   async function findMessages(names: readonly string[]): Promise<readonly ListedMessage[]> {
-    const mailbox = session.mailbox();
-    const rows = [...(await mailbox.rows('inbox')), ...(await mailbox.rows('sent'))];
+    const mailbox = session.getMailbox();
+    const rows = [...(await mailbox.listRows('inbox')), ...(await mailbox.listRows('sent'))];
     return mailbox.withHeaders(rows.filter(({ name }) => names.includes(name)));
   }
 
@@ -105,7 +106,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     messages: readonly ListedMessage[],
   ): FastifyReply {
     const selected = messages.map(({ row, header }) => ({ name: row.name, subject: header.subject }));
-    const page = deletePage(session.pageContext(request, null), selected, formToken);
+    const page = deletePage(session.buildPageContext(request, null), selected, formToken);
     return sendPage(reply, 200, page);
   }
 
@@ -121,7 +122,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     const messages = await findMessages(fields.getAll('letter'));
     const isSent = messages[0]?.row.name.startsWith('s.') ?? false;
     if (messages.length > 0 && fields.get('sure') !== '1') return confirmPage(request, reply, messages);
-    for (const { row } of messages) await parent.mark({ name: row.name, what: 'gone' });
+    for (const { row } of messages) await parent.setFlag({ name: row.name, flag: 'gone' });
     if (messages.length > 0) await dropIndex(session);
     return reply.redirect(isSent ? './sent' : './inbox', 303);
   });
@@ -130,7 +131,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     if (!readVerifiedForm(request, session)) return reply.code(403).send();
     const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
-    await parent.setNew({ name: message.row.name, is: true });
+    await parent.setUnread({ name: message.row.name, is: true });
     return reply.redirect('../../inbox', 303);
   });
 }

@@ -1,4 +1,4 @@
-/** Leads from a page that the session's sign-in methods do not open to the sign-in that does. */
+/** Sends the user to the required sign-in when a page needs a method that the session has not completed. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { relativeRoot, sendPage } from '#node/partners/page-kit/http.ts';
 import { signInPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -12,8 +12,8 @@ function askForPassword(
   next: string,
   kind: 'messageNeedsPassword' | 'accountNeedsPassword',
 ): FastifyReply {
-  const form = { address: session.start.address, next };
-  return sendPage(reply, 403, signInPage(session.pageContext(request, next), form, { kind }));
+  const form = { address: session.config.address, next };
+  return sendPage(reply, 403, signInPage(session.buildPageContext(request, next), form, { kind }));
 }
 
 /** Must be called before the message routes are registered. */
@@ -21,7 +21,7 @@ export function serveLockedMessages(app: FastifyInstance, session: Session): voi
   app.addHook('preHandler', async (request, reply) => {
     if (request.routeOptions.url !== '/letters/:name') return;
     const { name } = request.params as { readonly name: string };
-    const [locked] = await session.parent.locked({ name });
+    const [locked] = await session.parent.listLocked({ name });
     if (!locked) return;
     if (locked.token === undefined)
       return askForPassword(session, request, reply, `letters/${name}`, 'messageNeedsPassword');

@@ -12,11 +12,11 @@ import { sendPage } from '#node/partners/page-kit/http.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { coRecipients } from '#node/partners/webmail/compose/contacts.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
-import { documentBytes, documentHeaders } from '#node/partners/webmail/mailbox/message-document.ts';
+import { documentHeaders, encodeDocument } from '#node/partners/webmail/mailbox/message-document.ts';
 import {
+  extractMessageParts,
   findEmbeddedFiles,
   listMessageFiles,
-  messageParts,
   type ParsedMessage,
   parseMessage,
   replyToAddresses,
@@ -53,13 +53,13 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
     withMessage(session, request, reply, async (message) => {
       const { row, header, newer, older } = message;
       const { name } = row;
-      const pageContext = session.pageContext(request, `letters/${name}`, header.from);
+      const pageContext = session.buildPageContext(request, `letters/${name}`, header.from);
       const showsRemoteImages = request.query.pictures === '1';
       const parsed = parseMessage(message.octets);
       const text =
-        parsed && (await messageParts(parsed, { language: pageContext.language, showsRemoteImages }));
+        parsed && (await extractMessageParts(parsed, { language: pageContext.language, showsRemoteImages }));
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
-      if (isReread && isShownAsUnread(row)) await parent.setNew({ name, is: false });
+      if (isReread && isShownAsUnread(row)) await parent.setUnread({ name, is: false });
       const page = messagePage(pageContext, {
         name,
         header,
@@ -68,11 +68,11 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
         newer,
         older,
         formToken,
-        isPdfCopy: session.start.ofPdf,
+        isPdfCopy: session.config.isPdfMailbox,
         files: parsed && text ? listMessageFiles(parsed, text, pageContext.language) : [],
-        embedded: parsed && text ? findEmbeddedFiles(parsed, text) : new Set(),
+        embeddedIndexes: parsed && text ? findEmbeddedFiles(parsed, text) : new Set(),
         replyTo: parsed ? replyToAddresses(parsed) : [],
-        hasCoRecipients: coRecipients(header, session.start.address).length > 0,
+        hasCoRecipients: coRecipients(header, session.config.address).length > 0,
         expiresAtMs: row.expiresAtMs,
         fileIndex: (picture) =>
           parsed?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
@@ -84,26 +84,28 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
   /** The message's nth HTML part. */
   app.get<MessageRoute>('/letters/:name/text/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.pageContext(request, null);
+      const { language } = session.buildPageContext(request, null);
       const showsRemoteImages = request.query.pictures === '1';
       const parsed = parseMessage(message.octets);
-      const { parts } = parsed ? await messageParts(parsed, { language, showsRemoteImages }) : { parts: [] };
+      const { parts } = parsed
+        ? await extractMessageParts(parsed, { language, showsRemoteImages })
+        : { parts: [] };
       const part = parts.filter(({ kind }) => kind === 'html')[Number(request.params.number)];
       if (!parsed || part?.kind !== 'html') return sendNotFound(session, request, reply);
-      const { pieces, hasColours } = part.clean;
+      const { pieces, hasColours } = part.sanitised;
       const document = { title: '', language, pieces, canBeDark: !hasColours };
       return reply
         .headers(documentHeaders(showsRemoteImages))
-        .send(stream(documentBytes(parsed.octets, document)));
+        .send(stream(encodeDocument(parsed.octets, document)));
     }),
   );
 
   app.get<MessageRoute>('/letters/:name/print', (request, reply) =>
     withMessage(session, request, reply, async (message, stream): Promise<FastifyReply> => {
-      const { language } = session.pageContext(request, null);
+      const { language } = session.buildPageContext(request, null);
       const parsed = parseMessage(message.octets);
       if (!parsed) return sendNotFound(session, request, reply);
-      const text = await messageParts(parsed, { language, showsRemoteImages: false });
+      const text = await extractMessageParts(parsed, { language, showsRemoteImages: false });
       const { from, to, cc, subject, atMs } = message.header;
       const labels = PDF_LABELS[language];
       const names = listMessageFiles(parsed, text, language).map(({ name }) => name);
@@ -117,19 +119,23 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       ])}<hr>`;
       const pieces = [heading.text, ...renderPartsForPrinting(text.parts, language)];
       const document = { title: title.text, language, pieces, canBeDark: false };
-      return reply.headers(documentHeaders(false)).send(stream(documentBytes(parsed.octets, document)));
+      return reply.headers(documentHeaders(false)).send(stream(encodeDocument(parsed.octets, document)));
     }),
   );
 }
 
 const listFiles = async (parsed: ParsedMessage, language: PageContext['language']) =>
-  listMessageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
+  listMessageFiles(
+    parsed,
+    await extractMessageParts(parsed, { language, showsRemoteImages: false }),
+    language,
+  );
 
 /** Downloads of the attachments and of the message itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.pageContext(request, null);
+      const { language } = session.buildPageContext(request, null);
       const parsed = parseMessage(message.octets);
       const file = parsed && (await listFiles(parsed, language))[Number(request.params.number)];
       if (!file) return sendNotFound(session, request, reply);
@@ -139,7 +145,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/files.zip', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.pageContext(request, null);
+      const { language } = session.buildPageContext(request, null);
       const parsed = parseMessage(message.octets);
       if (!parsed) return sendNotFound(session, request, reply);
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
@@ -152,7 +158,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/message.eml', (request, reply) =>
     withMessage(session, request, reply, async ({ header, octets }, stream) => {
-      const t = webmailTexts(session.pageContext(request, null).language);
+      const t = webmailTexts(session.buildPageContext(request, null).language);
       const name = sanitizeAttachmentName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
       return reply
         .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
@@ -163,8 +169,8 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
 /** Downloads a message as a PDF, encrypted with a password that the partner chooses. */
 export function servePdf(app: FastifyInstance, session: Session): void {
-  const { formToken, start } = session;
-  const { charactersMin } = start.shared;
+  const { formToken, config } = session;
+  const { charactersMin } = config.shared;
 
   function renderForm(pageContext: PageContext, problem: PasswordForm['problem']): string {
     const t = webmailTexts(pageContext.language);
@@ -179,14 +185,14 @@ export function servePdf(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/pdf', (request, reply) =>
     withMessage(session, request, reply, async () =>
-      sendPage(reply, 200, renderForm(session.pageContext(request, null), null)),
+      sendPage(reply, 200, renderForm(session.buildPageContext(request, null), null)),
     ),
   );
 
   app.post<MessageRoute>('/letters/:name/pdf', (request, reply) =>
     withMessage(session, request, reply, async ({ octets, header }, stream) => {
       const fields = request.body as URLSearchParams;
-      const pageContext = session.pageContext(request, null);
+      const pageContext = session.buildPageContext(request, null);
       const { language, branding } = pageContext;
       const password = fields.get('password') ?? '';
       const problem =
@@ -203,7 +209,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
         password,
         template: toPdfTemplate(branding, language),
         algorithm: 'aes-256',
-        recipient: session.start.address,
+        recipient: session.config.address,
         reply: null,
         attachOriginal: false,
         nowMs: Date.now(),

@@ -13,7 +13,7 @@ const MESSAGES_MAX = 50;
 
 /** The newest message that allows replies in webmail. */
 export async function findReplyableMessage(mailbox: OpenMailbox): Promise<MessageHeader | undefined> {
-  const messages = await mailbox.withHeaders((await mailbox.rows('inbox')).slice(0, MESSAGES_MAX));
+  const messages = await mailbox.withHeaders((await mailbox.listRows('inbox')).slice(0, MESSAGES_MAX));
   return messages.find(({ header }) => header.replyAs)?.header;
 }
 
@@ -26,16 +26,16 @@ export function servePdfReplies(
   let isConfirmed = false;
   root.register(async (app) => {
     app.addHook('onRequest', async (request, reply) => {
-      const { replyAs, answerAt } = (await getLatestMessage()) ?? {};
+      const { replyAs, answerAt: replyUrl } = (await getLatestMessage()) ?? {};
       // Replies are accepted while no gateway responds, as in any other mailbox.
       const isAllowed =
         replyAs !== undefined &&
         (isConfirmed ||
-          (await callGateway(session.parent, session.start.shared, MAY_REPLY_TO_PDF, {
+          (await callGateway(session.parent, session.config.shared, MAY_REPLY_TO_PDF, {
             proof: replyAs.proof,
           })));
       if (isAllowed === false)
-        return sendPage(reply, 403, noReplyPage(session.pageContext(request, null), answerAt));
+        return sendPage(reply, 403, noReplyPage(session.buildPageContext(request, null), replyUrl));
       isConfirmed = isAllowed === true;
     });
     serveCompose(app, session);

@@ -22,10 +22,10 @@ import {
   type TwoFactorPrompt,
   twoFactorPromptPage,
 } from '#node/partners/webmail/pages/two-factor-pages.ts';
-import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
+import { EMAIL_CODE_VALID_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
 import { siteUrlForHost } from '#node/partners/webmail/protocol/site-branding.ts';
 import { toRelyingParty, verifyAssertion, verifyRegistration } from '#node/platform/auth/passkey.ts';
-import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
+import { renderQrCode } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { findTotpStep, newTotpSecret, totpUri } from '#node/platform/auth/totp.ts';
 import { readVerifiedForm, type Session } from './session.ts';
@@ -35,13 +35,13 @@ const MAIL_CODE_DIGITS = 8;
 
 export interface SecondFactorHooks {
   /** Called when both factors have been verified. */
-  enter(): Promise<void>;
-  readonly next: () => string;
-  readonly language: () => Language;
+  onVerified(): Promise<void>;
+  readonly getNextPath: () => string;
+  readonly getLanguage: () => Language;
 }
 
 export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hooks: SecondFactorHooks): void {
-  const { parent, formToken, start } = session;
+  const { parent, formToken, config } = session;
   const challenge = randomBytes(32).toString('base64url');
   let attempts = 0;
   let isSignedIn = false;
@@ -52,25 +52,25 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   async function sendEmailCode(): Promise<NonNullable<typeof emailedCode>> {
     if (emailedCode) return emailedCode;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
-    const isConnected = await parent.mailCode({ code, language: hooks.language() });
+    const isConnected = await parent.emailCode({ code, language: hooks.getLanguage() });
     emailedCode = { code, atMs: Date.now(), isDelayed: !isConnected };
     return emailedCode;
   }
 
   async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
-    const factor = session.secondFactor();
+    const factor = session.getSecondFactor();
     let code: TwoFactorPrompt['code'] = factor.app ? 'app' : 'recovery';
-    if (!hasSecondFactor(factor)) code = (await sendEmailCode()).isDelayed ? 'mailAway' : 'mail';
-    const { rpId } = toRelyingParty(siteUrlForHost(start.shared, request.host));
-    const passkeys = factor.passkeys.map(({ id, url = start.shared.url }) => ({ id, url }));
+    if (!hasSecondFactor(factor)) code = (await sendEmailCode()).isDelayed ? 'mailDelayed' : 'mail';
+    const { rpId } = toRelyingParty(siteUrlForHost(config.shared, request.host));
+    const passkeys = factor.passkeys.map(({ id, url = config.shared.url }) => ({ id, url }));
     const credentialIds = passkeys.filter(({ url }) => toRelyingParty(url).rpId === rpId).map(({ id }) => id);
     const otherUrl = credentialIds.length === 0 ? passkeys[0]?.url : undefined;
-    const passkeyUrl = otherUrl && `${otherUrl.replace(/\/+$/, '')}/${hooks.next()}`;
+    const passkeyUrl = otherUrl && `${otherUrl.replace(/\/+$/, '')}/${hooks.getNextPath()}`;
     const passkey =
       credentialIds.length === 0
         ? null
-        : { act: 'use' as const, challenge, rpId, credentialIds, account: '', user: '' };
-    const page = twoFactorPromptPage(session.pageContext(request, 'second'), {
+        : { operation: 'use' as const, challenge, rpId, credentialIds, account: '', user: '' };
+    const page = twoFactorPromptPage(session.buildPageContext(request, 'second'), {
       formToken,
       code,
       passkey,
@@ -82,17 +82,17 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
 
   /** Returns the updated factor, or null if verification fails. */
   function verifyFactor(form: URLSearchParams, host: string): SecondFactor | null {
-    const factor = session.secondFactor();
+    const factor = session.getSecondFactor();
     const code = form.get('code') ?? '';
     const passkey = form.get('passkey') ?? '';
     if (!hasSecondFactor(factor)) return matchesEmailedCode(code) ? factor : null;
-    if (passkey === '') return consumeCode(factor, code, Date.now() + start.clockLateMs);
+    if (passkey === '') return consumeCode(factor, code, Date.now() + config.clockLagMs);
     return (
       verifyAssertion(
         passkey,
         factor.passkeys,
         challenge,
-        toRelyingParty(siteUrlForHost(start.shared, host)),
+        toRelyingParty(siteUrlForHost(config.shared, host)),
       ) && factor
     );
   }
@@ -101,7 +101,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     const digits = Buffer.from(enteredCode.replace(/[\s-]/g, ''));
     if (
       !emailedCode ||
-      Date.now() - emailedCode.atMs > CODE_MINUTES * MINUTE_MS ||
+      Date.now() - emailedCode.atMs > EMAIL_CODE_VALID_MINUTES * MINUTE_MS ||
       digits.length !== MAIL_CODE_DIGITS
     )
       return false;
@@ -109,32 +109,32 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   }
 
   app.get('/second', (request, reply) =>
-    isSignedIn ? reply.redirect(`./${hooks.next()}`, 303) : show(request, reply, false),
+    isSignedIn ? reply.redirect(`./${hooks.getNextPath()}`, 303) : show(request, reply, false),
   );
 
   app.post('/second', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
-    if (isSignedIn) return reply.redirect(`./${hooks.next()}`, 303);
+    if (isSignedIn) return reply.redirect(`./${hooks.getNextPath()}`, 303);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
     attempts += 1;
     if (attempts > ATTEMPTS_MAX) return reply.code(403).send();
     const factor = verifyFactor(form, request.host);
     if (factor !== null) {
       isSignedIn = true;
-      if (factor !== session.secondFactor()) await session.setSecondFactor(factor);
-      await hooks.enter();
-      return reply.redirect(`./${hooks.next()}`, 303);
+      if (factor !== session.getSecondFactor()) await session.setSecondFactor(factor);
+      await hooks.onVerified();
+      return reply.redirect(`./${hooks.getNextPath()}`, 303);
     }
-    await parent.wrongCode({});
+    await parent.recordWrongCode({});
     if (attempts < ATTEMPTS_MAX) return show(request, reply, true);
-    session.endAfter(reply);
+    session.exitAfterResponse(reply);
     return reply.redirect('./too-many-codes', 303);
   });
 }
 
 const PASSKEYS_MAX = 10;
-const CONFIRMED_MS = 10 * MINUTE_MS; // Long enough to install an authenticator app.
+const PASSWORD_CONFIRMATION_MS = 10 * MINUTE_MS; // Long enough to install an authenticator app.
 
 /** Asks for the password first, so that someone who finds an unlocked phone cannot add or remove a factor. */
 export function serveSecondFactor(root: FastifyInstance, session: Session): void {
@@ -146,7 +146,7 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
     isWrong: boolean,
   ): FastifyReply => {
     const page = confirmPasswordPage(
-      session.pageContext(request, 'account/second'),
+      session.buildPageContext(request, 'account/second'),
       session.formToken,
       isWrong,
     );
@@ -155,9 +155,9 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
 
   root.post('/account/confirm', async (request, reply) => {
     const form = readVerifiedForm(request, session);
-    if (!form || !(await session.isPassword(form.get('password') ?? '')))
+    if (!form || !(await session.verifyPassword(form.get('password') ?? '')))
       return askForPassword(request, reply, 403, true);
-    confirmedUntilMs = performance.now() + CONFIRMED_MS;
+    confirmedUntilMs = performance.now() + PASSWORD_CONFIRMATION_MS;
     return reply.redirect('./second', 303);
   });
   root.register(async (app) => {
@@ -170,23 +170,23 @@ export function serveSecondFactor(root: FastifyInstance, session: Session): void
 }
 
 function serveFactorChanges(app: FastifyInstance, session: Session): void {
-  const { formToken, start } = session;
+  const { formToken, config } = session;
   /** Fixed for the session, so that a mistyped code does not require scanning a new QR code. */
   const secret = newTotpSecret();
-  const relyingParty = ({ host }: FastifyRequest) => toRelyingParty(siteUrlForHost(start.shared, host));
+  const relyingParty = ({ host }: FastifyRequest) => toRelyingParty(siteUrlForHost(config.shared, host));
   let challenge = randomBytes(32).toString('base64url');
 
   function show(request: FastifyRequest, reply: FastifyReply, hasFailed: boolean): FastifyReply {
-    const factor = session.secondFactor();
+    const factor = session.getSecondFactor();
     const passkeyChallenge = {
-      act: 'make' as const,
+      operation: 'make' as const,
       challenge,
       rpId: relyingParty(request).rpId,
-      account: start.address,
+      account: config.address,
       credentialIds: factor.passkeys.map(({ id }) => id),
-      user: start.publicKey,
+      user: config.publicKey,
     };
-    const pageContext = session.pageContext(request, 'account/second');
+    const pageContext = session.buildPageContext(request, 'account/second');
     const page = secondFactorPage(pageContext, factor, passkeyChallenge, formToken, hasFailed);
     return sendPage(reply, hasFailed ? 403 : 200, page);
   }
@@ -197,7 +197,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
     reply: FastifyReply,
     factor: SecondFactor,
   ): Promise<FastifyReply> {
-    if (!hasSecondFactor(session.secondFactor())) return saveWithNewCodes(request, reply, factor);
+    if (!hasSecondFactor(session.getSecondFactor())) return saveWithNewCodes(request, reply, factor);
     await session.setSecondFactor(factor);
     return reply.redirect('./second', 303);
   }
@@ -205,7 +205,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   async function saveWithNewCodes(request: FastifyRequest, reply: FastifyReply, factor: SecondFactor) {
     const { codes, digests } = newRecoveryCodes();
     await session.setSecondFactor({ ...factor, recovery: digests });
-    return sendPage(reply, 200, recoveryPage(session.pageContext(request, null), codes));
+    return sendPage(reply, 200, recoveryPage(session.buildPageContext(request, null), codes));
   }
 
   async function showApp(
@@ -213,11 +213,11 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
     reply: FastifyReply,
     isWrong: boolean,
   ): Promise<FastifyReply> {
-    const pageContext = session.pageContext(request, 'account/app');
+    const pageContext = session.buildPageContext(request, 'account/app');
     const issuer = pageContext.branding.organisation || relyingParty(request).rpId;
-    const uri = totpUri(secret, issuer, session.start.address);
-    const picture = await qrCodeImage(uri);
-    const page = appPage(pageContext, { secret, uri, picture }, formToken, isWrong);
+    const uri = totpUri(secret, issuer, session.config.address);
+    const qrCodeUrl = await renderQrCode(uri);
+    const page = appPage(pageContext, { secret, uri, qrCodeUrl }, formToken, isWrong);
     return sendPage(reply, isWrong ? 422 : 200, page);
   }
 
@@ -227,9 +227,9 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   app.post('/account/app', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
-    const factor = session.secondFactor();
+    const factor = session.getSecondFactor();
     if (factor.app) return reply.redirect('./second', 303);
-    const atMs = Date.now() + start.clockLateMs;
+    const atMs = Date.now() + config.clockLagMs;
     const usedStep = findTotpStep(secret, form.get('code') ?? '', 0, atMs);
     if (usedStep === null) return showApp(request, reply, true);
     return saveFactor(request, reply, { ...factor, app: { secret, atMs, usedStep } });
@@ -238,7 +238,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   app.post('/account/passkey', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
-    const factor = session.secondFactor();
+    const factor = session.getSecondFactor();
     const created = verifyRegistration(
       form.get('passkey') ?? '',
       challenge,
@@ -251,21 +251,21 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
       factor.passkeys.length < PASSKEYS_MAX &&
       !factor.passkeys.some(({ id }) => id === created.id);
     if (!isNew) return show(request, reply, true);
-    const url = siteUrlForHost(start.shared, request.host);
+    const url = siteUrlForHost(config.shared, request.host);
     return saveFactor(request, reply, { ...factor, passkeys: [...factor.passkeys, { ...created, url }] });
   });
 
   app.post('/account/recovery', async (request, reply) => {
-    if (!readVerifiedForm(request, session) || !hasSecondFactor(session.secondFactor()))
+    if (!readVerifiedForm(request, session) || !hasSecondFactor(session.getSecondFactor()))
       return reply.code(403).send();
-    return saveWithNewCodes(request, reply, session.secondFactor());
+    return saveWithNewCodes(request, reply, session.getSecondFactor());
   });
 
   app.post('/account/remove', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const target = form.get('what');
-    const current = session.secondFactor();
+    const current = session.getSecondFactor();
     const remaining: SecondFactor = {
       ...current,
       app: target === 'app' ? null : current.app,

@@ -17,33 +17,33 @@ import type { Client, Methods } from '#node/platform/ipc/port.ts';
 /** The maximum lifetime of a session. */
 export const SESSION_MS_MAX = 12 * HOUR_MS;
 
-export interface SessionStart {
+export interface SessionConfig {
   readonly id: string;
   /** Where it listens. */
   readonly socket: string;
   readonly key: string;
   /** Empty if the account does not exist. */
   readonly mailbox: string;
-  /** The methods that this browser has proved for the same mailbox, in the session that this one replaces. */
-  readonly proved: readonly SignInMethod[];
+  /** The methods that this browser has completed for the same mailbox, in the session that this one replaces. */
+  readonly verifiedMethods: readonly SignInMethod[];
   /** The mailbox's private key, encrypted with the password. Null if that is short, or the account does not exist. */
   readonly lock: PasswordLock | null;
   /** The gateway-issued password is still in use and must be changed first. */
-  readonly mustChange: boolean;
+  readonly mustChangePassword: boolean;
   /** The mailbox holds messages that were sent as PDFs. There is no account, and the password is the PDF's. */
-  readonly ofPdf: boolean;
+  readonly isPdfMailbox: boolean;
   readonly publicKey: string;
   /** The second factor, encrypted to the mailbox key, or null if none is set up. */
-  readonly second: string | null;
+  readonly sealedSecondFactor: string | null;
   /** The message for which a code was requested without a link, if the address has one. */
   readonly codeMessage: CodeMessage | null;
   /** The sealed files of its mailbox. */
   readonly folder: string;
   /** The session's own folder for sealed uploads. */
-  readonly written: string;
+  readonly uploadFolder: string;
   readonly shared: SharedSettings;
   /** How far this machine's clock is behind the gateways', which matters for authenticator codes. */
-  readonly clockLateMs: number;
+  readonly clockLagMs: number;
 }
 
 export interface ListedSignIn extends SignIn {
@@ -60,25 +60,25 @@ export interface LockedMessage {
 
 export interface SessionCalls extends ItemCalls, ComposeCalls, RelayCall {
   /** Newest first; only the one with this name, if it is given. */
-  locked(params: { readonly name?: string }): Promise<readonly LockedMessage[]>;
-  /** The session has proved a further method. `methods` are all of them. */
-  proved(params: { readonly methods: readonly SignInMethod[] }): void;
+  listLocked(params: { readonly name?: string }): Promise<readonly LockedMessage[]>;
+  /** Call when the session has completed another sign-in method. `methods` is the full list. */
+  setVerifiedMethods(params: { readonly methods: readonly SignInMethod[] }): void;
   /** Why a message is not among the items; null if its reader deleted it, or it is unknown. */
-  removal(params: { readonly name: string }): Promise<Removal | null>;
+  getRemovalReason(params: { readonly name: string }): Promise<Removal | null>;
   /** Marks a message as unread or read for the reader only. */
-  setNew(params: { readonly name: string; readonly is: boolean }): Promise<void>;
+  setUnread(params: { readonly name: string; readonly is: boolean }): Promise<void>;
   /** Stores a new password, and ends the mailbox's other sessions. */
-  choose(params: { readonly lock: PasswordLock }): Promise<void>;
+  setPassword(params: { readonly lock: PasswordLock }): Promise<void>;
   /** Both factors were verified. `about` is the encrypted browser and IP address, for the sign-in history. */
-  opened(params: { readonly about: string; readonly methods: readonly SignInMethod[] }): Promise<void>;
+  recordSignIn(params: { readonly about: string; readonly methods: readonly SignInMethod[] }): Promise<void>;
   /** Counts like a wrong password. */
-  wrongCode(params: Record<never, never>): void;
+  recordWrongCode(params: Record<never, never>): void;
   /** Has a gateway email the code to the partner. Returns false if no gateway has connected recently. */
-  mailCode(params: { readonly code: string; readonly language: Language }): boolean;
+  emailCode(params: { readonly code: string; readonly language: Language }): boolean;
   /** Stores the encrypted second factor; null removes it. */
-  keepSecond(params: { readonly sealed: string | null }): Promise<void>;
+  saveSecondFactor(params: { readonly sealed: string | null }): Promise<void>;
   /** Newest first. */
-  signIns(params: Record<never, never>): Promise<readonly ListedSignIn[]>;
+  listSignIns(params: Record<never, never>): Promise<readonly ListedSignIn[]>;
   /** Another session of the same mailbox, or this one. */
   endSession(params: { readonly id: string }): Promise<void>;
   /** Deletes everything on all servers and notifies the gateways. */
@@ -88,7 +88,7 @@ export interface SessionCalls extends ItemCalls, ComposeCalls, RelayCall {
 /** The only calls that are served before someone signs in. */
 export interface SessionStartCalls extends SyncPort {
   /** Resolves when someone signs in. */
-  start(params: Record<never, never>): Promise<SessionStart>;
+  start(params: Record<never, never>): Promise<SessionConfig>;
 }
 
 export type SessionPort = SessionStartCalls & SessionCalls;
@@ -98,24 +98,24 @@ export const SESSION_METHODS: Methods<SessionPort> = {
   start: true,
   sync: true,
   relay: true,
-  items: true,
-  mark: true,
-  hasRoom: true,
+  listItems: true,
+  setFlag: true,
+  hasDiskSpace: true,
   send: true,
   isFull: true,
   sendKey: true,
-  waiting: true,
-  keepDraft: true,
-  locked: true,
-  proved: true,
-  removal: true,
-  setNew: true,
-  choose: true,
-  opened: true,
-  wrongCode: true,
-  mailCode: true,
-  keepSecond: true,
-  signIns: true,
+  listPending: true,
+  saveDraft: true,
+  listLocked: true,
+  setVerifiedMethods: true,
+  getRemovalReason: true,
+  setUnread: true,
+  setPassword: true,
+  recordSignIn: true,
+  recordWrongCode: true,
+  emailCode: true,
+  saveSecondFactor: true,
+  listSignIns: true,
   endSession: true,
   closeAccount: true,
 };

@@ -11,6 +11,6 @@ import { serveSession } from './session-server.ts';
 process.on('disconnect', () => process.exit(0));
 const parent = parentClient<SessionPort>(SESSION_METHODS);
 delegateSyncs(parent.sync);
-const start = await parent.start({});
-await serveSession(start, parent, createProcessLog('webmail-session'));
+const config = await parent.start({});
+await serveSession(config, parent, createProcessLog('webmail-session'));
 process.send?.('ready');

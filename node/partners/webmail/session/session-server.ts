@@ -51,7 +51,7 @@ import {
   type SignInPort,
   type SignInRefusal,
 } from './session.ts';
-import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session-calls.ts';
+import { SESSION_MS_MAX, type SessionConfig, type SessionParent } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
 import { unlockWithAddressCode, unlockWithCode, unlockWithPassword } from './unlock.ts';
 
@@ -66,14 +66,18 @@ const FORM_BYTES_MAX = 1024 * 1024;
 /** A handler returns this to reject its request with status 403. */
 const MALFORMED = Symbol('malformed');
 
-export async function serveSession(config: SessionStart, parent: SessionParent, log: Log): Promise<void> {
+export async function serveSession(
+  initialConfig: SessionConfig,
+  parent: SessionParent,
+  log: Log,
+): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
-  const start = { ...config, address: '', peer: '', pdfProof: '' };
+  const config = { ...initialConfig, address: '', peer: '', pdfProof: '' };
   let signIn: Omit<SignInForm, 'password' | 'code' | 'addressCode'> | null = null;
   let privateKey: Buffer | null = null;
   const keyring = new Keyring();
   let mailbox: OpenMailbox | null = null;
-  let lock: PasswordLock | null = start.lock;
+  let lock: PasswordLock | null = config.lock;
   let secondFactor: SecondFactor = NO_SECOND_FACTOR;
   let guesses = 0;
   let pdfMessage: MessageHeader | undefined;
@@ -84,16 +88,16 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     return value;
   };
   const session: Session = {
-    start,
+    config,
     parent,
-    mailbox: () => requireOpen(mailbox),
+    getMailbox: () => requireOpen(mailbox),
     formToken: randomBytes(16).toString('base64url'),
-    mustChange: start.mustChange,
+    mustChangePassword: config.mustChangePassword,
     isInvited: false,
     nextPath: '/inbox',
-    privateKey: () => requireOpen(privateKey),
+    getPrivateKey: () => requireOpen(privateKey),
     keyring,
-    async isPassword(password) {
+    async verifyPassword(password) {
       guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
       if (guesses > GUESSES_MAX || lock === null) return false;
       const isCorrect = (await openWithPassword(password, lock)) !== null;
@@ -103,46 +107,52 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     },
     async setPassword(password) {
       const next = await encryptWithPassword(password, requireOpen(privateKey), false);
-      await parent.choose({ lock: next });
+      await parent.setPassword({ lock: next });
       lock = next;
       guesses = 0;
-      session.mustChange = false;
+      session.mustChangePassword = false;
     },
-    secondFactor: () => secondFactor,
+    getSecondFactor: () => secondFactor,
     async setSecondFactor(factor) {
-      await parent.keepSecond({ sealed: sealSecondFactor(factor, start.publicKey) });
+      await parent.saveSecondFactor({ sealed: sealSecondFactor(factor, config.publicKey) });
       secondFactor = factor;
     },
-    pageContext(request, returnPath, domain) {
+    buildPageContext(request, returnPath, domain) {
       const language = request.headers[LANGUAGE_HEADER] as Language;
       const root = relativeRoot(request);
-      brandingDomain = findOwnDomain(start.shared, domain) ?? brandingDomain;
-      const branding = selectBranding(start.shared, { language, host: request.host, domain: brandingDomain });
+      brandingDomain = findOwnDomain(config.shared, domain) ?? brandingDomain;
+      const branding = selectBranding(config.shared, {
+        language,
+        host: request.host,
+        domain: brandingDomain,
+      });
       const pageContext = { language, branding, root, returnPath };
-      if (session.mustChange || mailbox === null) return pageContext;
-      const nav = start.ofPdf && start.pdfProof === '' ? html`` : mailboxNav(pageContext);
-      const hasAccount = !start.ofPdf && keyring.has('password');
+      if (session.mustChangePassword || mailbox === null) return pageContext;
+      const nav = config.isPdfMailbox && config.pdfProof === '' ? html`` : mailboxNav(pageContext);
+      const hasAccount = !config.isPdfMailbox && keyring.has('password');
       return {
         ...pageContext,
-        extras: { nav, hasAccount, sheets: ['mailbox.css'], scripts: ['mailbox.js'] },
+        extras: { nav, hasAccount, styleSheets: ['mailbox.css'], scripts: ['mailbox.js'] },
       };
     },
-    endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
+    exitAfterResponse(reply) {
+      reply.raw.once('close', () => process.exit(0));
+    },
   };
 
   /** Called when both factors have been verified. */
-  async function enter(): Promise<void> {
+  async function completeSignIn(): Promise<void> {
     const { browser, peer } = requireOpen(signIn);
-    const about = sealSignIn({ browser, peer }, start.publicKey);
-    await parent.opened({ about, methods: keyring.methods });
-    mailbox = openMailbox(start.folder, keyring, parent);
-    if (start.ofPdf) await identifyPdfUser().catch(() => {}); // A damaged message must not prevent the sign-in.
+    const about = sealSignIn({ browser, peer }, config.publicKey);
+    await parent.recordSignIn({ about, methods: keyring.methods });
+    mailbox = openMailbox(config.folder, keyring, parent);
+    if (config.isPdfMailbox) await identifyPdfUser().catch(() => {}); // A damaged message must not prevent the sign-in.
   }
 
   async function identifyPdfUser(): Promise<MessageHeader | undefined> {
     pdfMessage ??= await findReplyableMessage(requireOpen(mailbox));
     const { replyAs } = pdfMessage ?? {};
-    if (replyAs) Object.assign(start, { address: replyAs.address, pdfProof: replyAs.proof });
+    if (replyAs) Object.assign(config, { address: replyAs.address, pdfProof: replyAs.proof });
     return pdfMessage;
   }
 
@@ -150,7 +160,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
   acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {
-    if (request.headers[KEY_HEADER] !== start.key) return reply.code(403).send();
+    if (request.headers[KEY_HEADER] !== config.key) return reply.code(403).send();
     const { url: route } = request.routeOptions; // Use the matched route, however the path was encoded.
     if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
     if (privateKey === null) return reply.code(403).send();
@@ -159,13 +169,13 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     if (mailbox === null) return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
     clearTimeout(idleTimer);
     idleTimer = setTimeout(() => process.exit(0), IDLE_MS);
-    if (!session.mustChange || ['/password', '/address', '/add-method'].includes(route ?? '')) return;
+    if (!session.mustChangePassword || ['/password', '/address', '/add-method'].includes(route ?? '')) return;
     const path = requestPath(request);
     if (/^\/letters\/[\w.-]+$/.test(path)) session.nextPath = path;
     return reply.redirect(`${root}password`, 303);
   });
   app.setNotFoundHandler((request, reply) =>
-    sendPage(reply, 404, deadLinkPage(session.pageContext(request, null), null)),
+    sendPage(reply, 404, deadLinkPage(session.buildPageContext(request, null), null)),
   );
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
@@ -173,18 +183,20 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     const isDamaged = error instanceof SealedFileError;
     const fault = isDamaged ? 'damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
-    if (isDamaged) return sendPage(reply, status, damagedPage(session.pageContext(request, null)));
+    if (isDamaged) return sendPage(reply, status, damagedPage(session.buildPageContext(request, null)));
     return sendError(reply, status);
   });
 
   async function openByPassword(password: string): Promise<'complete' | 'secondFactor' | SignInRefusal> {
-    const unlocked = await unlockWithPassword(parent, start, password);
+    const unlocked = await unlockWithPassword(parent, config, password);
     if (typeof unlocked === 'string') return unlocked;
     ({ key: privateKey, lock } = unlocked);
-    keyring.add('password', privateKey, start.proved);
-    secondFactor = openSecondFactor(start.second, keyring.getKey('password'));
-    const needsEmailedCode = start.shared.secondFactor === 'mail' && !keyring.has('email');
-    return start.ofPdf || !(hasSecondFactor(secondFactor) || needsEmailedCode) ? 'complete' : 'secondFactor';
+    keyring.add('password', privateKey, config.verifiedMethods);
+    secondFactor = openSecondFactor(config.sealedSecondFactor, keyring.getKey('password'));
+    const needsEmailedCode = config.shared.secondFactor === 'mail' && !keyring.has('email');
+    return config.isPdfMailbox || !(hasSecondFactor(secondFactor) || needsEmailedCode)
+      ? 'complete'
+      : 'secondFactor';
   }
 
   function addKey(method: CodeMethod, key: Buffer | SignInRefusal): 'complete' | SignInRefusal {
@@ -194,54 +206,55 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     return 'complete';
   }
 
-  const addCode = async (code: EnteredCode) => addKey(code.method, await unlockWithCode(parent, start, code));
+  const addCode = async (code: EnteredCode) =>
+    addKey(code.method, await unlockWithCode(parent, config, code));
 
   async function open({ address, password, code, addressCode, isInvited = false }: SignInForm) {
     session.isInvited = isInvited;
     if (addressCode !== undefined) {
-      session.mustChange = false;
-      return addKey('email', await unlockWithAddressCode(parent, start, address, addressCode));
+      session.mustChangePassword = false;
+      return addKey('email', await unlockWithAddressCode(parent, config, address, addressCode));
     }
     if (code) {
-      session.mustChange = false;
-      return start.second === null ? addCode(code) : 'hasTwoFactor';
+      session.mustChangePassword = false;
+      return config.sealedSecondFactor === null ? addCode(code) : 'hasTwoFactor';
     }
     const result = await openByPassword(password);
     // A PDF's mailbox is opened by the name in its link, and an account by its address.
-    return MAILBOX_NAME.test(address) === start.ofPdf ? result : 'wrong';
+    return MAILBOX_NAME.test(address) === config.isPdfMailbox ? result : 'wrong';
   }
 
   serveSignInCall(app, 'open', async (form, reply) => {
     const { address, next, language, browser, peer } = form;
     signIn = { address, next, language, browser, peer };
-    Object.assign(start, { address, peer });
+    Object.assign(config, { address, peer });
     const result = await open(form);
-    if (result === 'complete') await enter();
-    else if (result !== 'secondFactor') session.endAfter(reply);
+    if (result === 'complete') await completeSignIn();
+    else if (result !== 'secondFactor') session.exitAfterResponse(reply);
     return result;
   });
-  serveSignInCall(app, 'add-method', async (typed) => {
-    const code = VERIFY_CODE.params.safeParse(typed);
+  serveSignInCall(app, 'add-method', async (input) => {
+    const code = VERIFY_CODE.params.safeParse(input);
     if (!code.success) return MALFORMED;
     const result = await addCode(code.data);
-    await parent.proved({ methods: keyring.methods });
-    if (result === 'complete') mailbox = openMailbox(start.folder, keyring, parent); // It has more messages now.
+    await parent.setVerifiedMethods({ methods: keyring.methods });
+    if (result === 'complete') mailbox = openMailbox(config.folder, keyring, parent); // It has more messages now.
     return result;
   });
-  serveSignInCall(app, 'address', async () => (start.ofPdf ? null : start.address));
+  serveSignInCall(app, 'address', async () => (config.isPdfMailbox ? null : config.address));
   serveTwoFactorPrompt(app, session, {
-    enter,
-    next: () => requireOpen(signIn).next,
-    language: () => requireOpen(signIn).language,
+    onVerified: completeSignIn,
+    getNextPath: () => requireOpen(signIn).next,
+    getLanguage: () => requireOpen(signIn).language,
   });
   app.post('/sign-out', async (request, reply) => {
     if (!readVerifiedForm(request, session)) return reply.code(403).send();
-    session.endAfter(reply);
+    session.exitAfterResponse(reply);
     return reply.redirect('./signed-out', 303);
   });
   serveLockedMessages(app, session);
   serveFolders(app, session);
-  if (start.ofPdf) servePdfReplies(app, session, identifyPdfUser);
+  if (config.isPdfMailbox) servePdfReplies(app, session, identifyPdfUser);
   else {
     serveCompose(app, session);
     serveFirstMessage(app, session);
@@ -250,7 +263,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
         serve(account, session);
     });
   }
-  await app.listen({ path: start.socket });
+  await app.listen({ path: config.socket });
 }
 
 /**

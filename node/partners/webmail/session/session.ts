@@ -1,4 +1,4 @@
-/** What the pages of one session share. */
+/** The state and helpers that the routes of one session share. */
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
@@ -7,7 +7,7 @@ import type { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
 import type { EnteredCode } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import type { SessionParent, SessionStart } from './session-calls.ts';
+import type { SessionConfig, SessionParent } from './session-calls.ts';
 
 /** The sign-in data that the front end passes on. */
 export interface SignInForm {
@@ -43,34 +43,34 @@ export interface SignInPort {
 
 export interface Session {
   /** `address` is as the partner typed it, and `peer` is the browser's IP address. Both are empty before signing in. */
-  readonly start: SessionStart & {
+  readonly config: SessionConfig & {
     readonly address: string;
     readonly peer: string;
     /** In a PDF's mailbox, the proof that identifies the replying user to the gateways; otherwise empty. */
     readonly pdfProof: string;
   };
   readonly parent: SessionParent;
-  readonly mailbox: () => OpenMailbox;
+  readonly getMailbox: () => OpenMailbox;
   /** The CSRF token of every form. */
   readonly formToken: string;
   /** The gateway-issued password is still in use. */
-  mustChange: boolean;
+  mustChangePassword: boolean;
   /** The user came by an invitation link, so the first message waits on a gateway until a password is set. */
   isInvited: boolean;
   /** Where to go after the password change: the message that the link pointed to. */
   nextPath: string;
   /** The key that opened the session, in PKCS#8. */
-  readonly privateKey: () => Buffer;
+  readonly getPrivateKey: () => Buffer;
   readonly keyring: Keyring;
   /** Confirms the password before an irreversible action. */
-  isPassword(password: string): Promise<boolean>;
+  verifyPassword(password: string): Promise<boolean>;
   setPassword(password: string): Promise<void>;
-  readonly secondFactor: () => SecondFactor;
+  readonly getSecondFactor: () => SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
   /** The language, branding and navigation of the requested page. `domain` is the sender's domain, address or From field. */
-  pageContext(request: FastifyRequest, returnPath: string | null, domain?: string): PageContext;
+  buildPageContext(request: FastifyRequest, returnPath: string | null, domain?: string): PageContext;
   /** Exits once the response has been sent, discarding all plaintext. */
-  endAfter(reply: FastifyReply): void;
+  exitAfterResponse(reply: FastifyReply): void;
 }
 
 /** The headers that the front end adds to each request. */
@@ -88,8 +88,9 @@ export function readVerifiedForm(
 
 /** The item names of sent messages that no gateway has collected yet. */
 export async function listUncollectedNames(parent: SessionParent): Promise<readonly string[]> {
-  return (await parent.waiting({})).map((id) => `s.${id}`);
+  return (await parent.listPending({})).map((id) => `s.${id}`);
 }
 
 /** The organisation's time zone, for dates that no script can convert to the reader's. */
-export const sessionTimeZone = ({ start }: Pick<Session, 'start'>): string => start.shared.timeZone ?? 'UTC';
+export const sessionTimeZone = ({ config }: Pick<Session, 'config'>): string =>
+  config.shared.timeZone ?? 'UTC';

@@ -12,7 +12,7 @@ import {
   type Verdict,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { SignInRefusal } from './session.ts';
-import type { SessionParent, SessionStart } from './session-calls.ts';
+import type { SessionConfig, SessionParent } from './session-calls.ts';
 
 /** Used for a nonexistent account, so that it takes as long as a wrong password. */
 const DUMMY_LOCK = encryptWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
@@ -20,36 +20,36 @@ const DUMMY_LOCK = encryptWithPassword(randomBytes(16).toString('hex'), randomBy
 /** `lock` lets the session recognise the password again. For a short password, it exists only in memory. */
 export async function unlockWithPassword(
   parent: SessionParent,
-  { lock, shared, mailbox, mustChange }: SessionStart,
+  { lock, shared, mailbox, mustChangePassword }: SessionConfig,
   password: string,
 ): Promise<{ readonly key: Buffer; readonly lock: PasswordLock } | SignInRefusal> {
   const key = await openWithPassword(password, lock ?? (await DUMMY_LOCK));
   if (key !== null && lock !== null) return { key, lock };
   if (!shared.hasShortPasswords || !isShortPassword(password)) return 'wrong';
   // A gateway is asked for every account, so that the response does not reveal which ones have a short password.
-  const params = { mailbox: mustChange && lock === null ? mailbox : '', password };
-  const released = keyFromVerdict(await callGateway(parent, shared, VERIFY_SHORT_PASSWORD, params));
-  if (typeof released === 'string') return released;
-  return { key: released, lock: await encryptWithPassword(password, released, true) };
+  const params = { mailbox: mustChangePassword && lock === null ? mailbox : '', password };
+  const releasedKey = keyFromVerdict(await callGateway(parent, shared, VERIFY_SHORT_PASSWORD, params));
+  if (typeof releasedKey === 'string') return releasedKey;
+  return { key: releasedKey, lock: await encryptWithPassword(password, releasedKey, true) };
 }
 
 export async function unlockWithCode(
   parent: SessionParent,
-  { shared, mailbox }: SessionStart,
-  entered: EnteredCode,
+  { shared, mailbox }: SessionConfig,
+  enteredCode: EnteredCode,
 ): Promise<Buffer | SignInRefusal> {
-  if (entered.grant.mailbox !== mailbox) return 'wrong';
-  return keyFromVerdict(await callGateway(parent, shared, VERIFY_CODE, entered));
+  if (enteredCode.grant.mailbox !== mailbox) return 'wrong';
+  return keyFromVerdict(await callGateway(parent, shared, VERIFY_CODE, enteredCode));
 }
 
 /** A gateway is asked for every address, so that the response does not reveal which ones have a message. */
 export async function unlockWithAddressCode(
   parent: SessionParent,
-  { shared, second, codeMessage }: SessionStart,
+  { shared, sealedSecondFactor, codeMessage }: SessionConfig,
   address: string,
   code: string,
 ): Promise<Buffer | SignInRefusal> {
-  const message = second === null ? codeMessage : null;
+  const message = sealedSecondFactor === null ? codeMessage : null;
   return keyFromVerdict(await callGateway(parent, shared, VERIFY_ADDRESS_CODE, { address, message, code }));
 }
 

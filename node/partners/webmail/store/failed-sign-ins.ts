@@ -17,10 +17,10 @@ const FORGET_AFTER_MS = DAY_MS;
 const FAILURES_MAX = 20_000; // About 3 MB; the oldest are dropped first.
 const WRITE_AFTER_MS = 500;
 
-/** `free` failures cause no delay, to allow for typing errors. A delay over five minutes would let anyone lock the owner out. */
-const ACCOUNT_LIMITS = { free: 5, delayMsMax: 5 * MINUTE_MS };
+/** The first few failures cause no delay, to allow for typing errors. A delay over five minutes would let anyone lock the owner out. */
+const ACCOUNT_LIMITS = { freeAttempts: 5, delayMsMax: 5 * MINUTE_MS };
 /** A whole office or mobile network may share one address. */
-const NETWORK_LIMITS = { free: 20, delayMsMax: 30 * MINUTE_MS };
+const NETWORK_LIMITS = { freeAttempts: 20, delayMsMax: 30 * MINUTE_MS };
 
 const atMs = z.number().nonnegative();
 const digest = z.string().regex(/^[\w-]{1,64}$/);
@@ -30,6 +30,9 @@ export const failuresSchema = z.object({
   /** The last successful sign-in of each account. */
   right: z.record(digest, atMs),
 });
+
+const ACCOUNT_COLUMN = 1;
+const NETWORK_COLUMN = 2;
 
 /** Each failure is [time, account, network]. */
 export type Failures = z.infer<typeof failuresSchema>;
@@ -45,12 +48,12 @@ export interface FailedSignIns {
    * Returns the milliseconds to wait. If that is 0, the attempt is counted as failed. The failures of `related` accounts
    * delay it too.
    */
-  attempt(account: string, network: string, nowMs: number, related?: readonly string[]): number;
+  beginAttempt(account: string, network: string, nowMs: number, related?: readonly string[]): number;
   /** Counts a failure unconditionally, as for a wrong second-factor code. */
-  count(account: string, network: string, nowMs: number): void;
-  succeeded(account: string, nowMs: number): void;
+  recordFailure(account: string, network: string, nowMs: number): void;
+  recordSuccess(account: string, nowMs: number): void;
   /** For replication. Returns everything if the cursor is empty or too old. */
-  since(mark: string): NewFailures;
+  listSince(mark: string): NewFailures;
   merge(other: Failures, nowMs: number): void;
   /** Flushes pending changes. */
   close(): void;
@@ -89,41 +92,41 @@ export function openFailedSignIns(path: string): FailedSignIns {
       .slice(-FAILURES_MAX);
   };
   const computeDelay = (
-    column: 1 | 2,
+    column: typeof ACCOUNT_COLUMN | typeof NETWORK_COLUMN,
     name: string,
-    { free, delayMsMax }: typeof ACCOUNT_LIMITS,
+    { freeAttempts, delayMsMax }: typeof ACCOUNT_LIMITS,
     nowMs: number,
   ): number => {
     const matching = failures.filter((failure) => failure[column] === name);
     const last = matching.at(-1)?.[0] ?? 0;
-    const excess = matching.length - free;
+    const excess = matching.length - freeAttempts;
     return excess < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** excess, delayMsMax) - nowMs;
   };
-  const count = (account: string, network: string, nowMs: number): void => {
+  const recordFailure = (account: string, network: string, nowMs: number): void => {
     const failure: Failures['failures'][number] = [nowMs, account, network];
     failures = [...failures, failure].slice(-FAILURES_MAX);
     recordLocalEvent({ failures: [failure] });
     scheduleWrite();
   };
   return {
-    attempt(account, network, nowMs, related = []) {
+    beginAttempt(account, network, nowMs, related = []) {
       prune(nowMs);
       const waitMs = Math.max(
-        ...[account, ...related].map((name) => computeDelay(1, name, ACCOUNT_LIMITS, nowMs)),
-        computeDelay(2, network, NETWORK_LIMITS, nowMs),
+        ...[account, ...related].map((name) => computeDelay(ACCOUNT_COLUMN, name, ACCOUNT_LIMITS, nowMs)),
+        computeDelay(NETWORK_COLUMN, network, NETWORK_LIMITS, nowMs),
       );
       if (waitMs > 0) return waitMs;
-      count(account, network, nowMs);
+      recordFailure(account, network, nowMs);
       return 0;
     },
-    count,
-    succeeded(account, nowMs) {
+    recordFailure,
+    recordSuccess(account, nowMs) {
       right[account] = nowMs;
       recordLocalEvent({ right: { [account]: nowMs } });
       prune(nowMs);
       scheduleWrite();
     },
-    since(cursor) {
+    listSince(cursor) {
       const mark = `${runId} ${dropped + localEvents.length}`;
       const [cursorRunId, number] = cursor.split(' ');
       const from = Number(number) - dropped;
@@ -156,6 +159,8 @@ function readFailures(path: string): Failures {
   try {
     const text = readTextIfExists(path);
     if (text) return failuresSchema.parse(JSON.parse(text));
-  } catch {}
+  } catch {
+    // Start again with no failures.
+  }
   return { failures: [], right: {} };
 }

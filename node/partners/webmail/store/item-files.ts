@@ -13,7 +13,7 @@ const WRITE_BUFFER_BYTES = 1024 * 1024;
 const ITEM_FILE_PATTERN = /^(.+)\.(\d{1,15})\.sgf$/;
 
 /** The disk is full; a later attempt may succeed. */
-export class StoreFull extends Error {}
+export class StoreFullError extends Error {}
 
 /** A complete temporary file. */
 export interface TempFile {
@@ -27,7 +27,7 @@ export interface ItemFiles {
   folderPath(mailbox: string): string;
   filePath(mailbox: string, item: ItemId): string;
   exists(mailbox: string, item: ItemId): boolean;
-  /** Writes and syncs a temporary file. Rejects with `StoreFull`, and leaves nothing behind on failure. */
+  /** Writes and syncs a temporary file. Rejects with `StoreFullError`, and leaves nothing behind on failure. */
   write(content: AsyncIterable<Uint8Array>): Promise<TempFile>;
   /** Moves the file into the mailbox. It is durable once this resolves. */
   commit(tempFile: TempFile, mailbox: string, item: ItemId): Promise<void>;
@@ -61,14 +61,14 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
     filePath,
     exists: (mailbox, item) => statSync(filePath(mailbox, item), { throwIfNoEntry: false }) !== undefined,
     async write(content) {
-      if (freeBytes() < freeBytesMin) throw new StoreFull('the disk is full');
+      if (freeBytes() < freeBytesMin) throw new StoreFullError('the disk is full');
       const path = join(incomingFolder, randomBytes(16).toString('hex'));
       try {
         return { path, sizeBytes: await writeAndSync(path, content) };
       } catch (error) {
         rmSync(path, { force: true });
         const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
-        throw isFull ? new StoreFull((error as Error).message) : error;
+        throw isFull ? new StoreFullError((error as Error).message) : error;
       }
     },
     async commit(tempFile, mailbox, item) {

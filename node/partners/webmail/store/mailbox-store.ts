@@ -3,7 +3,7 @@
  * them.
  *
  * Writes are on stable storage when they resolve. A file is written before its row, and
- * the sweep finds files without one (sweep.ts). Throws `StoreFull` if the disk is full and `RowsDamaged` at startup;
+ * the sweep finds files without one (sweep.ts). Throws `StoreFullError` if the disk is full and `RowsDamagedError` at startup;
  * other errors come from the system.
  */
 import { randomBytes } from 'node:crypto';
@@ -73,9 +73,9 @@ export class MailboxStore {
   ): Promise<MailboxStore> {
     const files = await openItemFiles(folder, freeBytesMin);
     try {
-      const rows = await RowStore.open({ folder: join(folder, 'rows'), derive, onBroken });
+      const rows = await RowStore.open({ folder: join(folder, 'rows'), derive: deriveIndexData, onBroken });
       const store = new MailboxStore(rows, files);
-      const names = await store.mailboxes();
+      const names = await store.listMailboxNames();
       for (const [i, name] of names.entries())
         if (mailboxStem(name) === mailboxStem(names[i - 1] ?? '')) await store.#updateOpenCount(name);
       return store;
@@ -90,7 +90,7 @@ export class MailboxStore {
     return this.#rows.id;
   }
 
-  async mailbox(mailbox: string): Promise<MailboxRow | null> {
+  async getMailbox(mailbox: string): Promise<MailboxRow | null> {
     return (await this.#rows.get<MailboxRow>(mailboxKey(mailbox))) ?? null;
   }
 
@@ -111,7 +111,7 @@ export class MailboxStore {
 
   /** Stores the password that the partner chose. */
   async setChosenPassword(mailbox: string, lock: PasswordLock, atMs: number): Promise<void> {
-    const existing = await this.mailbox(mailbox);
+    const existing = await this.getMailbox(mailbox);
     if (existing) await this.mergeMailbox({ record: existing.record, chosen: { lock, atMs } });
   }
 
@@ -136,8 +136,8 @@ export class MailboxStore {
   }
 
   /** The visible items, unordered. */
-  async items(mailbox: string): Promise<ItemRow[]> {
-    const mailboxRow = await this.mailbox(mailbox);
+  async listItems(mailbox: string): Promise<ItemRow[]> {
+    const mailboxRow = await this.getMailbox(mailbox);
     const rows = await this.#rows.listByPrefix<ItemRow>(itemKey(mailbox, ''));
     return rows.filter(
       (row) =>
@@ -148,12 +148,12 @@ export class MailboxStore {
   }
 
   /** Includes deleted items. */
-  allItems(mailbox: string): Promise<ItemRow[]> {
+  listAllItems(mailbox: string): Promise<ItemRow[]> {
     return this.#rows.listByPrefix<ItemRow>(itemKey(mailbox, ''));
   }
 
   /** Includes deleted items. Returns null if there is no row. */
-  async item(mailbox: string, name: string): Promise<ItemRow | null> {
+  async getItem(mailbox: string, name: string): Promise<ItemRow | null> {
     return (await this.#rows.get<ItemRow>(itemKey(mailbox, name))) ?? null;
   }
 
@@ -162,7 +162,7 @@ export class MailboxStore {
     const [indexKey] = await this.#rows.keys(linkIndexKey(digest, ''), linkIndexKey(digest, '\uffff'), 1);
     if (indexKey === undefined) return null;
     const [, , , mailbox = '', name = ''] = indexKey.split('/');
-    const row = await this.item(mailbox, name);
+    const row = await this.getItem(mailbox, name);
     return row && { mailbox, row };
   }
 
@@ -182,16 +182,18 @@ export class MailboxStore {
     content: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     const item = await this.#withIdentity(mailbox, input);
-    const existing = await this.item(mailbox, item.name);
+    const existing = await this.getItem(mailbox, item.name);
     if (existing && !this.needsContent(mailbox, existing, { ...item, sizeBytes: 0 })) {
-      for await (const _ of content);
+      for await (const _chunk of content) {
+        // Drain the stream.
+      }
       await this.mergeItem(mailbox, { ...item, sizeBytes: existing.sizeBytes });
       return;
     }
     const tempFile = await this.#files.write(content);
     await this.#itemLock.run(itemKey(mailbox, item.name), async () => {
       const row = { ...item, sizeBytes: tempFile.sizeBytes };
-      const current = await this.item(mailbox, item.name);
+      const current = await this.getItem(mailbox, item.name);
       if (current && !this.needsContent(mailbox, current, row)) this.#files.discard(tempFile);
       else await this.#files.commit(tempFile, mailbox, item);
       await this.mergeItem(mailbox, row);
@@ -219,7 +221,7 @@ export class MailboxStore {
     name: string,
     update: (current: ItemRow) => ItemRow,
   ): Promise<ItemRow | null> {
-    const existing = await this.item(mailbox, name);
+    const existing = await this.getItem(mailbox, name);
     if (!existing) return null;
     const { after } = await this.#rows.merge(itemKey(mailbox, name), existing, update);
     if (after.goneAtMs !== undefined) this.#files.remove(mailbox, existing);
@@ -232,7 +234,7 @@ export class MailboxStore {
     const entries = await Promise.all(
       indexKeys.map(async (indexKey) => {
         const [, , , mailbox = '', ...name] = indexKey.split('/');
-        return { mailbox, row: await this.item(mailbox, name.join('/')) };
+        return { mailbox, row: await this.getItem(mailbox, name.join('/')) };
       }),
     );
     return entries.flatMap(({ mailbox, row }) => (row ? [{ mailbox, row }] : []));
@@ -249,7 +251,7 @@ export class MailboxStore {
   }
 
   /** The changes after `afterNumber`, in order, with their rows. */
-  changes(afterNumber: number, limit: number): Promise<Change[]> {
+  listChanges(afterNumber: number, limit: number): Promise<Change[]> {
     return this.#rows.changes(afterNumber, limit);
   }
 
@@ -278,7 +280,7 @@ export class MailboxStore {
   }
 
   /** Names of all mailboxes. */
-  async mailboxes(): Promise<string[]> {
+  async listMailboxNames(): Promise<string[]> {
     const keys = await this.#rows.keys(mailboxKey(''), mailboxKey('\uffff'));
     return keys.map((key) => key.slice(mailboxKey('').length));
   }
@@ -304,7 +306,7 @@ export class MailboxStore {
     mailbox: string,
     item: Omit<ItemRow, 'sizeBytes'>,
   ): Promise<Omit<ItemRow, 'sizeBytes'>> {
-    const mailboxRow = item.sealedTo === undefined ? await this.mailbox(mailbox) : null;
+    const mailboxRow = item.sealedTo === undefined ? await this.getMailbox(mailbox) : null;
     const needsEdition = !item.name.startsWith('m.') && item.edition === undefined;
     return {
       ...item,
@@ -326,7 +328,7 @@ const dueIndexKey = (atMs: number, key: string): string =>
 
 const linkIndexKey = (digest: string, key: string): string => `link/${digest}/${key}`;
 
-function derive(key: string, row: unknown): DerivedData {
+function deriveIndexData(key: string, row: unknown): DerivedData {
   if (key.startsWith('mailbox/')) return { tallies: { mailboxes: 1 }, indexKeys: [] };
   const { sizeBytes, expiresAtMs, goneAtMs, link } = row as ItemRow;
   const links = link ? [linkIndexKey(link.digest, key)] : [];

@@ -6,17 +6,17 @@ import { z } from 'zod';
 
 const SIGN_INS_MAX = 20;
 
-const atMs = z.number().int().nonnegative();
+const timestampSchema = z.number().int().nonnegative();
 
 const signInSchema = z.object({
   id: z.string().regex(/^[0-9a-f]{16}$/),
   /** The webmail server that had the session. */
   server: z.string().max(40),
-  atMs,
+  atMs: timestampSchema,
   /** The browser and IP address, encrypted to the mailbox key. */
   about: z.string().max(4000),
   /** Null if no end was recorded, though the process may have died with its server. */
-  endedAtMs: atMs.nullable(),
+  endedAtMs: timestampSchema.nullable(),
 });
 
 export const ownerRowSchema = z.object({
@@ -25,7 +25,7 @@ export const ownerRowSchema = z.object({
     .object({
       sealed: z.string().max(40_000).nullable(),
       publicKey: z.string().max(43),
-      atMs,
+      atMs: timestampSchema,
       /** The mailbox record's `secondRemoved` at the start of the session that set it up. */
       afterRemoval: z.number().int().nonnegative().optional(),
     })
@@ -39,9 +39,9 @@ export const ownerRowSchema = z.object({
 export type SignIn = Readonly<z.infer<typeof signInSchema>>;
 export type OwnerRow = Readonly<z.infer<typeof ownerRowSchema>>;
 
-export const NO_OWNER_ROW: OwnerRow = { second: null, signIns: [], closedSeries: 0 };
+export const EMPTY_OWNER_ROW: OwnerRow = { second: null, signIns: [], closedSeries: 0 };
 
-const removalCount = (second: OwnerRow['second']): number => second?.afterRemoval ?? 0;
+const getRemovalCount = (factor: OwnerRow['second']): number => factor?.afterRemoval ?? 0;
 
 /** Returns null if no second factor applies. */
 export const getSecondFactor = (owner: OwnerRow | undefined, publicKey: string): string | null =>
@@ -52,17 +52,17 @@ export const getSecondFactor = (owner: OwnerRow | undefined, publicKey: string):
  * depend on clocks.
  */
 export function mergeOwnerRows(
-  local: OwnerRow = NO_OWNER_ROW,
-  incoming: OwnerRow = NO_OWNER_ROW,
+  local: OwnerRow = EMPTY_OWNER_ROW,
+  incoming: OwnerRow = EMPTY_OWNER_ROW,
   currentRemovalCount = 0,
 ): OwnerRow {
   const localFactor = local.second;
   const incomingFactor = incoming.second;
   const order =
-    removalCount(incomingFactor) - removalCount(localFactor) ||
+    getRemovalCount(incomingFactor) - getRemovalCount(localFactor) ||
     (incomingFactor?.atMs ?? 0) - (localFactor?.atMs ?? 0);
   const latest = order > 0 ? incomingFactor : localFactor;
-  const second = removalCount(latest) < currentRemovalCount ? null : latest;
+  const secondFactor = getRemovalCount(latest) < currentRemovalCount ? null : latest;
   const byId = new Map<string, SignIn>();
   for (const signIn of [...local.signIns, ...incoming.signIns]) {
     const existing = byId.get(signIn.id);
@@ -72,5 +72,5 @@ export function mergeOwnerRows(
   const signIns = [...byId.values()]
     .sort((a, b) => b.atMs - a.atMs || (a.id < b.id ? 1 : -1))
     .slice(0, SIGN_INS_MAX);
-  return { second, signIns, closedSeries: Math.max(local.closedSeries, incoming.closedSeries) };
+  return { second: secondFactor, signIns, closedSeries: Math.max(local.closedSeries, incoming.closedSeries) };
 }

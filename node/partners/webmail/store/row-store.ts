@@ -3,7 +3,7 @@
  * one sync.
  *
  * Change numbers follow the clock, so even after a restore from backup, new writes come after everything that other
- * servers have seen. Throws `RowsDamaged` if the database is incomplete. A failed write ends the process through
+ * servers have seen. Throws `RowsDamagedError` if the database is incomplete. A failed write ends the process through
  * `onBroken`, since LevelDB accepts no further writes and only the state on disk can be trusted.
  */
 import { randomBytes } from 'node:crypto';
@@ -13,7 +13,7 @@ const NUMBER_DIGITS = 16;
 const CHANGES_PER_MS = 1000; // Change numbers per millisecond; 16 digits last until the year 2255.
 const BATCH_SIZE_MAX = 500;
 
-export class RowsDamaged extends Error {}
+export class RowsDamagedError extends Error {}
 
 export interface Change {
   readonly number: number;
@@ -99,7 +99,9 @@ export class RowStore {
       await level.close().catch(() => {});
       const { cause, message, code } = error as Error & { code?: string };
       if ((cause as { code?: string } | undefined)?.code === 'LEVEL_LOCKED') throw error;
-      throw new RowsDamaged(`${(cause as Error | undefined)?.message ?? message} (${code ?? 'damaged'})`);
+      throw new RowsDamagedError(
+        `${(cause as Error | undefined)?.message ?? message} (${code ?? 'damaged'})`,
+      );
     }
   }
 

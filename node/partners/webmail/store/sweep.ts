@@ -20,13 +20,13 @@ export interface SweepPorts {
   /** Returns null if the time is not known reliably. A wrong clock must not empty the mailboxes. */
   readonly nowMs: () => number | null;
   /** The retention of a message without its own expiry. */
-  readonly keepMs: () => number;
+  readonly retentionMs: () => number;
   readonly log: Log;
 }
 
 export interface Sweep {
   /** The messages whose files are missing. */
-  lost(): MailboxItem[];
+  listLost(): MailboxItem[];
   stop(): Promise<void>;
 }
 
@@ -49,8 +49,9 @@ export async function removeExpiredItems(store: MailboxStore, nowMs: number): Pr
  * them wins.
  */
 export async function purgeMetadata(store: MailboxStore, nowMs: number): Promise<void> {
-  for (const mailbox of await store.mailboxes()) {
-    const expired = (await store.allItems(mailbox)).filter(
+  for (const mailbox of await store.listMailboxNames()) {
+    // `about` is the encrypted sender and subject.
+    const expired = (await store.listAllItems(mailbox)).filter(
       ({ about, goneAtMs, expiresAtMs }) =>
         about !== undefined && goneAtMs !== undefined && (expiresAtMs ?? goneAtMs) <= nowMs,
     );
@@ -63,12 +64,12 @@ export async function purgeMetadata(store: MailboxStore, nowMs: number): Promise
 export async function reconcileFiles(
   store: MailboxStore,
   nowMs: number,
-  keepMs: number,
+  retentionMs: number,
 ): Promise<MailboxItem[]> {
   const lost: MailboxItem[] = [];
-  for (const mailbox of await store.mailboxes()) {
+  for (const mailbox of await store.listMailboxNames()) {
     for (const file of await store.files.list(mailbox)) {
-      const row = await store.item(mailbox, file.name);
+      const row = await store.getItem(mailbox, file.name);
       if (row && row.goneAtMs === undefined && row.version === file.version) continue;
       const stats = statSync(store.filePath(mailbox, file), { throwIfNoEntry: false });
       if (!stats || nowMs - stats.mtimeMs < ORPHAN_AGE_MS) continue;
@@ -77,16 +78,16 @@ export async function reconcileFiles(
       else {
         const atMs = Math.round(stats.mtimeMs);
         const sizeBytes = stats.size;
-        await store.mergeItem(mailbox, { ...file, atMs, sizeBytes, expiresAtMs: atMs + keepMs });
+        await store.mergeItem(mailbox, { ...file, atMs, sizeBytes, expiresAtMs: atMs + retentionMs });
       }
     }
-    for (const row of await store.items(mailbox))
+    for (const row of await store.listItems(mailbox))
       if (!store.files.exists(mailbox, row)) lost.push({ mailbox, row });
   }
   return lost;
 }
 
-export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
+export function startSweep({ store, nowMs, retentionMs, log }: SweepPorts): Sweep {
   let lost: MailboxItem[] = [];
   let reconciledAtMs = Number.NEGATIVE_INFINITY;
 
@@ -96,13 +97,13 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     await removeExpiredItems(store, now);
     if (performance.now() - reconciledAtMs < RECONCILE_INTERVAL_MS) return;
     reconciledAtMs = performance.now();
-    lost = await reconcileFiles(store, now, keepMs());
+    lost = await reconcileFiles(store, now, retentionMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
     await purgeMetadata(store, now);
   }
   const jobs = startJobs(log, [{ name: 'mailbox sweep', intervalMs: EXPIRY_INTERVAL_MS, run: sweep }]);
   return {
-    lost() {
+    listLost() {
       lost = lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row));
       return lost;
     },

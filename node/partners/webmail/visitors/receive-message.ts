@@ -28,7 +28,7 @@ import type { VisitorSite } from './visitor-site.ts';
 export interface VisitorFormContext {
   readonly pass: VisitorPass;
   /** The gateway's validation of `pass`, with the sender and recipient that it allows. */
-  readonly opened: OpenPass;
+  readonly validatedPass: OpenPass;
   readonly language: Language;
   readonly limits: ComposeLimits;
   readonly formToken: string;
@@ -59,7 +59,7 @@ export function createMessageReceiver(
   };
 
   async function openFolder(): Promise<SpoolFolder> {
-    const path = await parent.visitorFolder({});
+    const path = await parent.createVisitorFolder({});
     const spool = await openSealedFolder(path, 'post', () => Buffer.from(gatewayKey, 'base64url'), reset);
     process.once('exit', () => rmSync(path, { recursive: true, force: true }));
     return { path, spool };
@@ -77,16 +77,20 @@ export function createMessageReceiver(
     }
   }
 
-  return async (request, { pass, opened, language, limits, formToken, defaultSubject, spoolKey }) => {
+  return async (request, { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey }) => {
     gatewayKey = spoolKey;
     const folder = await acquireFolder(request);
     if (folder === null) return null;
-    const upload = newUploadId();
+    const uploadId = newUploadId();
     let form = { submission: '', subject: '', fromName: '' };
     let id = '';
     let permit = '';
     let admission: Admission | null = null;
-    const sealed = createUploadFile(folder.spool, upload, (): VisitorSubmissionHeader => ({ v: 1, permit }));
+    const sealed = createUploadFile(
+      folder.spool,
+      uploadId,
+      (): VisitorSubmissionHeader => ({ v: 1, permit }),
+    );
     const file: UploadFile = {
       get sizeBytes() {
         return sealed.sizeBytes;
@@ -94,7 +98,7 @@ export function createMessageReceiver(
       push: sealed.push,
       abort: sealed.abort,
       async commit(files, content) {
-        id = deriveId(form.submission, JSON.stringify([opened.from, opened.to, form, content]));
+        id = deriveId(form.submission, JSON.stringify([validatedPass.from, validatedPass.to, form, content]));
         const params = { pass, id, sizeBytes: sealed.sizeBytes, peer: request.ip, language };
         admission = await site.call(request, ADMIT_MESSAGE, params).catch(() => null);
         if (admission?.kind !== 'admitted') {
@@ -121,9 +125,9 @@ export function createMessageReceiver(
           fromName: readField('name', 100),
         };
         return {
-          from: opened.from,
+          from: validatedPass.from,
           fromName: form.fromName,
-          to: [opened.to],
+          to: [validatedPass.to],
           cc: [],
           subject: form.subject,
           inReplyTo: '',
@@ -135,7 +139,7 @@ export function createMessageReceiver(
     });
     if (uploaded.kind === 'refused') return { ...uploaded, admission };
     try {
-      await parent.sendForVisitor({ folder: folder.path, upload, id });
+      await parent.sendForVisitor({ folder: folder.path, upload: uploadId, id });
       return { ...uploaded, admission };
     } catch {
       return { ...uploaded, kind: 'refused', problem: 'unavailableText', admission };

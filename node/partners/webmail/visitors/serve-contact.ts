@@ -115,10 +115,10 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     ['/contact/', '../'],
   ] as const)
     app.get(url, async (request, reply) => {
-      const [match, secondMatch] = (await listPages()).filter(
+      const [match, otherMatch] = (await listPages()).filter(
         ({ host }) => host === request.hostname.toLowerCase(),
       );
-      return match && !secondMatch
+      return match && !otherMatch
         ? reply.redirect(`${root}contact/${match.domain}`, 303)
         : sendNotFound(request, reply);
     });

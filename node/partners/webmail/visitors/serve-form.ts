@@ -80,24 +80,24 @@ export function createFormHandler(site: VisitorSite): ServeForm {
   async function serveOpen(
     formRequest: FormRequest,
     pass: VisitorPass,
-    opened: OpenPass,
+    validatedPass: OpenPass,
     { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
   ): Promise<FastifyReply> {
     const { request, reply, target } = formRequest;
-    const context = await site.loadPageContext(request, target.path, opened.to);
+    const context = await site.loadPageContext(request, target.path, validatedPass.to);
     const { language } = context;
     const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
     // Stays the same when the address is confirmed again, so that an open form can still be sent.
     const formToken = createHmac('sha256', nameKey)
-      .update(`visitor ${opened.from} ${opened.to}`)
+      .update(`visitor ${validatedPass.from} ${validatedPass.to}`)
       .digest('hex');
     const show = (status: number, fields: URLSearchParams, error: string | null): FastifyReply => {
-      const form = { ...target, pass: opened, limits, formToken, fields, submission: newUploadId() };
+      const form = { ...target, pass: validatedPass, limits, formToken, fields, submission: newUploadId() };
       return sendPage(reply, status, writePage(context, form, error));
     };
     if (request.method !== 'POST') return show(200, new URLSearchParams(), null);
     const defaultSubject = visitorTexts(language)('link' in pass ? 'upload.subject' : 'contact.subject');
-    const formContext = { pass, opened, language, limits, formToken, defaultSubject, spoolKey };
+    const formContext = { pass, validatedPass, language, limits, formToken, defaultSubject, spoolKey };
     const received = await receive(request, formContext);
     if (received === null)
       return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
@@ -115,11 +115,14 @@ export function createFormHandler(site: VisitorSite): ServeForm {
     const { pass } = target;
     const settings = await site.settings();
     const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
-    const opened = isEnabled ? await site.call(request, OPEN_PASS, { pass }) : ({ kind: 'closed' } as const);
-    if (opened?.kind === 'open' && pass && settings) return serveOpen(formRequest, pass, opened, settings);
+    const validatedPass = isEnabled
+      ? await site.call(request, OPEN_PASS, { pass })
+      : ({ kind: 'closed' } as const);
+    if (validatedPass?.kind === 'open' && pass && settings)
+      return serveOpen(formRequest, pass, validatedPass, settings);
     const message = (await readFormFields(request)).get('message') ?? '';
-    if (opened?.kind !== 'closed') return sendUnavailable(formRequest, message);
-    return sendClosed(formRequest, 'domain' in opened ? opened.domain : undefined, message);
+    if (validatedPass?.kind !== 'closed') return sendUnavailable(formRequest, message);
+    return sendClosed(formRequest, 'domain' in validatedPass ? validatedPass.domain : undefined, message);
   }
 
   return async (request, reply, target) => {

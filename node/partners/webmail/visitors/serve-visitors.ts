@@ -33,10 +33,10 @@ export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDepen
     app.get('/upload/:token/sent', async (request: LinkRequest, reply) => {
       const { token } = request.params;
       const path = `upload/${encodeURIComponent(token)}`;
-      const opened = UPLOAD_TOKEN.test(token)
+      const validatedPass = UPLOAD_TOKEN.test(token)
         ? await site.call(request, OPEN_PASS, { pass: { link: token } })
         : null;
-      const domain = opened?.kind === 'open' ? opened.to : opened?.domain;
+      const domain = validatedPass?.kind === 'open' ? validatedPass.to : validatedPass?.domain;
       const context = await site.loadPageContext(request, `${path}/sent`, domain);
       return sendPage(reply, 200, sentPage(context, { path, startPath: null }));
     });

@@ -16,14 +16,14 @@ const DISK_SPACE_FACTOR = 2; // Base64 adds a third, and other uploads are in pr
 
 export interface VisitorCalls {
   /** Returns the path of a new folder for the caller's uploads. */
-  visitorFolder(params: Record<never, never>): string;
+  createVisitorFolder(params: Record<never, never>): string;
   hasRoomForVisitor(params: { readonly sizeBytes: number }): boolean;
   /** Idempotent by `id`. The message is durable when this returns. */
   sendForVisitor(params: { readonly folder: string; readonly upload: string; readonly id: string }): void;
 }
 
 /** Emptied with its parent when the server starts. */
-export const visitorFolders = ({ webmailDrafts }: Pick<Layout, 'webmailDrafts'>): string =>
+export const visitorFoldersPath = ({ webmailDrafts }: Pick<Layout, 'webmailDrafts'>): string =>
   join(webmailDrafts, 'visitors');
 
 export function createVisitorInbox(
@@ -31,10 +31,10 @@ export function createVisitorInbox(
   outbox: Pick<Outbox, 'put'>,
   freeBytesMin: number,
 ): VisitorCalls {
-  const root = visitorFolders(layout);
+  const root = visitorFoldersPath(layout);
   const submitted = boundedCache<true>(SUBMITTED_IDS_MAX);
   return {
-    visitorFolder: () => join(root, randomBytes(8).toString('hex')),
+    createVisitorFolder: () => join(root, randomBytes(8).toString('hex')),
     hasRoomForVisitor({ sizeBytes }) {
       const { bavail, bsize } = statfsSync(root);
       return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= freeBytesMin;

@@ -107,8 +107,8 @@ ${composeForm(context, form.limits, {
   ...layout,
   submission: form.submission,
   message: fields.get('message') ?? '',
-  ended: t('contact.ended'),
-  ...(startPath !== null && { signIn: `${root}${startPath}` }),
+  sessionEndedText: t('contact.ended'),
+  ...(startPath !== null && { signInUrl: `${root}${startPath}` }),
 })}`,
   );
 }

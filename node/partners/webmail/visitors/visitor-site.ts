@@ -23,7 +23,7 @@ export type VisitorSettings = Pick<
 >;
 
 interface SettingsCall {
-  shared(params: Record<never, never>): VisitorSettings | null;
+  getSharedSettings(params: Record<never, never>): VisitorSettings | null;
 }
 
 export interface FrontEndDependencies {
@@ -47,7 +47,7 @@ export interface VisitorSite extends FrontEndDependencies {
 export function createVisitorSite(dependencies: FrontEndDependencies): VisitorSite {
   const { parent } = dependencies;
   const calls = createUsageLog();
-  const settings = (): Promise<VisitorSettings | null> => parent.shared({});
+  const settings = (): Promise<VisitorSettings | null> => parent.getSharedSettings({});
   return {
     ...dependencies,
     settings,

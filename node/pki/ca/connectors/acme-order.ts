@@ -28,9 +28,12 @@ export function readOrder(resume: string): StoredOrder | null {
 export const serializeOrder = (order: StoredOrder): string => JSON.stringify(order);
 
 /** RFC 8823 §3 (6.), RFC 8555 §8.1. `tokenPart1` is the part of the token that arrived by email. */
-export function challengeResponse({ account, joined, challenge }: StoredOrder, tokenPart1: string): string {
+export function computeChallengeResponse(
+  { account, joined, challenge }: StoredOrder,
+  tokenPart1: string,
+): string {
   const parts = [tokenPart1, challenge?.token ?? ''];
-  const octets = (): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url')));
-  const token = joined === 'text' ? parts.join('') : octets().toString('base64url');
+  const joinAsBytes = (): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url')));
+  const token = joined === 'text' ? parts.join('') : joinAsBytes().toString('base64url');
   return createHash('sha256').update(`${token}.${account}`).digest('base64url');
 }

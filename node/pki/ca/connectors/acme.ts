@@ -27,6 +27,8 @@ import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
 const CHALLENGE_POLL_MS = 10 * MINUTE_MS; // The email itself advances the order; this poll only detects that the CA gave up.
 const ORDER_POLL_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
 
+/** The HTTP statuses that CAs return for an order that they no longer know. */
+const UNKNOWN_ORDER_STATUSES: readonly number[] = [400, 401, 403, 404, 410];
 /** Problems that are not specific to this user (RFC 8555 §6.7). */
 const SERVER_PROBLEMS =
   /^(?:rateLimited|serverInternal|unsupportedIdentifier|unauthorized|accountDoesNotExist|externalAccountRequired|userActionRequired)$/;
@@ -198,7 +200,7 @@ function pollLater(
 async function readOpenOrder(attempt: Attempt, url: string): Promise<Order | null> {
   const result = await attempt.session.post(url, null);
   if (result.ok) return parseOrder(attempt, result.response);
-  if (/^(?:404|410|403|401|400)$/.test(`${result.problem.status}`) && result.problem.type !== 'rateLimited')
+  if (UNKNOWN_ORDER_STATUSES.includes(result.problem.status) && result.problem.type !== 'rateLimited')
     return null;
   throw toAcmeError(result.problem);
 }

@@ -44,7 +44,7 @@ export interface EnrolmentRequest {
   readonly resume: string;
 }
 
-/** `reason` is one line for operators, using the server's message if there is one. */
+/** A failure is described in one line for operators, using the server's message if there is one. */
 export type IssuerResponse =
   /** The user's certificate and its chain (DER) in any order. The caller validates them. */
   | { readonly kind: 'issued'; readonly certificates: readonly Uint8Array[] }

@@ -86,7 +86,8 @@ async function createClient(ports: ConnectorPorts, issuer: ExternalIssuer): Prom
     if (status === 401 || errors.some(({ code }) => code.includes('invalid_api_key')))
       throw new IssuerError('failed', 'DigiCert rejected the API key');
     const reason = toShortLine(errors.map(({ code, message }) => `${message} (${code})`).join('; '));
-    const kind = ((status === 400 || status === 404) && rejection) || 'failed';
+    const isRejected = status === 400 || status === 404;
+    const kind = isRejected ? (rejection ?? 'failed') : 'failed';
     throw new IssuerError(kind, reason || `the server returned HTTP status ${status}`);
   };
 }
@@ -155,7 +156,7 @@ async function toIssuerResponse(call: Call, order: Order, nowMs: number): Promis
 }
 
 /** Null if the order shows no revocation. */
-function revocationStatus({ status, requests }: Order): RevocationResponse | null {
+function readRevocationStatus({ status, requests }: Order): RevocationResponse | null {
   if (status === 'revoked') return { kind: 'revoked' };
   if (!requests?.some((request) => request.type === 'revoke' && request.status === 'pending')) return null;
   return { kind: 'pending', why: 'an administrator must approve the revocation in CertCentral' };
@@ -191,12 +192,12 @@ export const digicert: Connector = {
     catchIssuerError(async () => {
       const call = await createClient(ports, issuer);
       const order = await readOrder(call, certificate.serial.toUpperCase(), 'refused');
-      const existing = revocationStatus(order);
+      const existing = readRevocationStatus(order);
       if (existing) return existing;
       const body = { skip_approval: true, ...(REASONS.includes(reason) && { revocation_reason: reason }) };
       await call('PUT', `order/certificate/${order.id}/revoke`, { body, rejection: 'refused' });
       const pendingReason = 'DigiCert accepted the revocation but has not completed it yet';
-      return revocationStatus(await readOrder(call, order.id)) ?? { kind: 'pending', why: pendingReason };
+      return readRevocationStatus(await readOrder(call, order.id)) ?? { kind: 'pending', why: pendingReason };
     }),
 
   test: (ports, issuer) =>

@@ -27,7 +27,7 @@ const CURVES: Readonly<Record<string, KeyAlgorithm>> = {
 const RSA_BITS = [2048, 3072, 4096] as const;
 
 /** `attributes` is DER. Returns null if it names no key that we can generate. */
-function requestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
+function parseRequestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
   try {
     const cursor = readBer(attributes, TAG.sequence).children();
     while (!cursor.atEnd) {
@@ -76,7 +76,7 @@ const enrol: Connector['enrol'] = async (ports, issuer, { request, previous, res
 const requiredKey: Connector['requiredKey'] = async (ports, issuer) => {
   const result = await (await createHttpExchange(ports, issuer))('csrattrs');
   if (result.kind !== 'ok' || result.status !== 200) return null;
-  return requestedKeyAlgorithm(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
+  return parseRequestedKeyAlgorithm(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
 };
 
 async function createHttpExchange(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
@@ -88,7 +88,7 @@ async function createHttpExchange(ports: ConnectorPorts, issuer: ExternalIssuer)
       method: body ? 'POST' : 'GET',
       url: `${url}/${operation}`,
       headers: { ...headers, ...(body && { 'content-type': 'application/pkcs10' }) },
-      body: body && base64Lines(body),
+      body: body && toBase64Lines(body),
       redirects: body ? 'same-origin' : 'no-downgrade', // §3.2.1
       trust: trust ?? undefined,
       identity: key && { certificate: identity.certificate, key: Buffer.from(key).toString('utf8') },
@@ -98,7 +98,7 @@ async function createHttpExchange(ports: ConnectorPorts, issuer: ExternalIssuer)
 }
 
 /** Wrapped, because OpenSSL-based servers cannot read longer lines and others ignore the line breaks. */
-function base64Lines(octets: Uint8Array): Buffer {
+function toBase64Lines(octets: Uint8Array): Buffer {
   const base64 = Buffer.from(octets).toString('base64');
   return Buffer.from(`${base64.replace(/.{64}(?=.)/g, '$&\n')}\n`, 'latin1');
 }
@@ -127,7 +127,7 @@ async function parseResponse(
   if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
   if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
-    const reason = errorText(result) || `the server returned HTTP status ${status}`;
+    const reason = readErrorText(result) || `the server returned HTTP status ${status}`;
     if (status >= 400 && status < 500) return { kind: 'refused', why: reason };
     return { kind: 'failed', why: reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) };
   }
@@ -149,7 +149,7 @@ function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
 }
 
 /** §4.2.3: human-readable plain text, with or without a content type. */
-function errorText({ headers, bytes }: HttpResponse): string {
+function readErrorText({ headers, bytes }: HttpResponse): string {
   const [type = 'text/plain'] = headers['content-type'] ?? [];
   if (!/^text\/plain\b/i.test(type)) return '';
   return toShortLine(Buffer.from(bytes).toString('utf8'));

@@ -5,7 +5,7 @@ import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { ConnectorPorts, HttpResponse } from './connector.ts';
-import { IssuerError, responseText, send } from './session.ts';
+import { IssuerError, readResponseText, send } from './session.ts';
 
 export interface ScepServer {
   /** In lower case. */
@@ -84,7 +84,9 @@ export async function verifyServer(
     throw new IssuerError('failed', "the server's RA or CA certificate has no usable RSA key");
   const response = await scepGet(ports, issuer, 'GetCACaps');
   return {
-    capabilities: new Set(response.status === 200 ? responseText(response).toLowerCase().split(/\s+/) : []),
+    capabilities: new Set(
+      response.status === 200 ? readResponseText(response).toLowerCase().split(/\s+/) : [],
+    ),
     trusted,
     chain: [...caCertificates, ...roots],
     recipient,

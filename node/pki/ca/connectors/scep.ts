@@ -73,13 +73,18 @@ async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
   const { ports, issuer, server, request } = context;
   const { keyId, previous, resume } = request;
   const requested = readRequestIdentity(request.request);
-  const newKey = async (): Promise<DecryptionKey> => ({
+  const createNewKeyIdentity = async (): Promise<DecryptionKey> => ({
     keyId,
     certificate: await createSelfSignedCertificate(requested, ports.nowMs(), createSigner(ports, keyId)),
   });
   if (resume !== '') {
     const names = encodeDer(sequence(server.issuerName, requested.subject));
-    return exchange(context, 'CertPoll', names, (resume === 'RenewalReq' && previous) || (await newKey()));
+    return exchange(
+      context,
+      'CertPoll',
+      names,
+      (resume === 'RenewalReq' && previous) || (await createNewKeyIdentity()),
+    );
   }
   const staticPassword = issuer.secret && (await openSecret(ports, issuer.secret));
   if (previous && canRenew(context, previous)) {
@@ -92,7 +97,7 @@ async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
   }
   const { challengeUrl } = issuer;
   const password = challengeUrl ? await fetchNdesPassword(ports, issuer, challengeUrl) : staticPassword;
-  return exchange(context, 'PKCSReq', await buildCsr(context, password), await newKey());
+  return exchange(context, 'PKCSReq', await buildCsr(context, password), await createNewKeyIdentity());
 }
 
 const canRenew = ({ ports, server }: EnrolmentContext, { certificate }: DecryptionKey): boolean =>
@@ -102,16 +107,16 @@ const canRenew = ({ ports, server }: EnrolmentContext, { certificate }: Decrypti
 
 /** The stored CSR is signed again, because the log must not contain the password. NDES selects its template by key usage. */
 function buildCsr(
-  { ports, request: person }: EnrolmentContext,
+  { ports, request: enrolment }: EnrolmentContext,
   challengePassword: string | undefined,
 ): Promise<Uint8Array> {
   const extensions = [
-    extension(OID.subjectAltName, sequence(mailboxName(person.address))),
+    extension(OID.subjectAltName, sequence(mailboxName(enrolment.address))),
     extension(OID.keyUsage, usageBits('digitalSignature', 'keyEncipherment'), 'critical'),
     extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
   ];
-  const request = { ...readRequestIdentity(person.request), extensions, challengePassword };
-  return writeCertificateRequest(request, SCEP_SCHEME, createSigner(ports, person.keyId));
+  const request = { ...readRequestIdentity(enrolment.request), extensions, challengePassword };
+  return writeCertificateRequest(request, SCEP_SCHEME, createSigner(ports, enrolment.keyId));
 }
 
 /** `key` signs the request and decrypts the response. */
@@ -131,7 +136,7 @@ async function exchange(
     recipient: server.recipient,
     ...signer,
   });
-  const { status, bytes } = await pkiOperation(context, message);
+  const { status, bytes } = await sendPkiOperation(context, message);
   if (status !== 200) {
     // EJBCA rejects some requests with an HTTP status instead of a SCEP message.
     const isRejected = status === 400 || status === 401 || status === 403;
@@ -154,7 +159,7 @@ async function exchange(
 }
 
 /** §4.3 */
-function pkiOperation({ ports, issuer, server }: EnrolmentContext, body: Buffer): Promise<HttpResponse> {
+function sendPkiOperation({ ports, issuer, server }: EnrolmentContext, body: Buffer): Promise<HttpResponse> {
   if (!server.capabilities.has('postpkioperation') && !server.capabilities.has('scepstandard'))
     return scepGet(ports, issuer, 'PKIOperation', body.toString('base64'));
   const headers = { 'content-type': 'application/x-pki-message' };

@@ -52,12 +52,12 @@ export async function send(
   throw new IssuerError('failed', `${cause} (HTTP status ${result.status})`, readRetryAfter(result, nowMs()));
 }
 
-export const responseText = ({ bytes }: HttpResponse): string => Buffer.from(bytes).toString('utf8');
+export const readResponseText = ({ bytes }: HttpResponse): string => Buffer.from(bytes).toString('utf8');
 
 /** Returns null unless the body is JSON of this shape. */
 export function tryParseJsonResponse<Value>(response: HttpResponse, schema: z.ZodType<Value>): Value | null {
   try {
-    return schema.parse(JSON.parse(responseText(response)));
+    return schema.parse(JSON.parse(readResponseText(response)));
   } catch {
     return null;
   }

@@ -25,7 +25,7 @@ import {
   openSecret,
   parseHttpsUrl,
   parseJsonResponse,
-  responseText,
+  readResponseText,
   send,
   tryParseJsonResponse,
 } from './session.ts';
@@ -84,19 +84,20 @@ async function signIn(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Ca
   const signedIn = await post(`jwt/${encodeURIComponent(name)}`, formType, form);
   if (signedIn.status === 401)
     throw new IssuerError('failed', 'SwissSign rejected the account name or API key');
-  if (signedIn.status !== 200) throw new IssuerError('failed', `sign-in failed: ${errorText(signedIn)}`);
-  const [, token] = /^\s*"?([\w.-]{1,3900})"?\s*$/.exec(responseText(signedIn)) ?? [];
+  if (signedIn.status !== 200) throw new IssuerError('failed', `sign-in failed: ${readErrorText(signedIn)}`);
+  const [, token] = /^\s*"?([\w.-]{1,3900})"?\s*$/.exec(readResponseText(signedIn)) ?? [];
   if (!token) throw new IssuerError('failed', 'no SwissSign RA API found at this URL');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   return async (path, body, rejection) => {
     const response = await post(path, headers, JSON.stringify(body ?? {}));
     const { status } = response;
     if (status === 200 || status === 204) return response;
-    throw new IssuerError(((status === 400 || status === 404) && rejection) || 'failed', errorText(response));
+    const isRejected = status === 400 || status === 404;
+    throw new IssuerError(isRejected ? (rejection ?? 'failed') : 'failed', readErrorText(response));
   };
 }
 
-const errorText = (response: HttpResponse): string =>
+const readErrorText = (response: HttpResponse): string =>
   toShortLine(tryParseJsonResponse(response, errorSchema)?.errorMessages.join('; ') ?? '') ||
   `the server returned HTTP status ${response.status}`;
 

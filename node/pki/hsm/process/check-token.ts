@@ -48,15 +48,15 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
       throw new Error('the signature is wrong');
   };
 
-  const assertNoLimit = async (to: SealingLimit['to']): Promise<void> => {
-    const limit = await token.sealingLimit({});
-    if (limit && (limit.to === to || limit.to === 'seal'))
+  const assertNoLimit = async (operation: SealingLimit['operation']): Promise<void> => {
+    const limit = await token.findSealingLimit({});
+    if (limit && (limit.operation === operation || limit.operation === 'seal'))
       throw new Error(`the token rejects ${limit.rejected}`);
   };
 
   await check('seal', async () => {
     await assertNoLimit('seal');
-    await token.makeSealingKey({ id });
+    await token.generateSealingKey({ id });
     const secret = randomBytes(SECRET_BYTES);
     const sealed = await token.seal({ id, name: id, secret });
     assertSame(await token.open({ id, name: id, sealed }), secret);
@@ -65,8 +65,8 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     rows.push({ use: 'guard', problem: 'no sealing key could be generated', notTried: true, tookMs: 0 });
   else
     await check('guard', async () => {
-      await token.wrappingKey({}); // `guard` needs it, and the gateway may be generating it right now.
-      const problem = await token.guard({ id });
+      await token.wrappingKey({}); // The test needs it, and the gateway may be generating it right now.
+      const problem = await token.checkKeyProtection({ id });
       if (problem !== null) throw new Error(problem);
     });
   await token.removeSealingKey({ id }).catch(() => {}); // The rows above already report any problem.
@@ -74,7 +74,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     await assertNoLimit('share');
     const key = importSpki(await token.wrappingKey({}));
     const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));
-    await token.takeSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
+    await token.importSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
   });
   const rsa = { type: 'rsa', bits: 2048 } as const;
   await check('rsa-sign', () =>
@@ -104,9 +104,9 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
   );
   await check('ecdh', () =>
     withKey(curve, async ({ uri, publicKey }) => {
-      const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-      const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
-      const expected = diffieHellman({ privateKey: other.privateKey, publicKey: importSpki(publicKey) });
+      const peer = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+      const peerPublicKey = peer.publicKey.export({ type: 'spki', format: 'der' });
+      const expected = diffieHellman({ privateKey: peer.privateKey, publicKey: importSpki(publicKey) });
       assertSame(await token.deriveSharedSecret({ uri, peerPublicKey }), expected);
     }),
   );

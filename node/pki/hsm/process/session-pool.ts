@@ -70,7 +70,7 @@ export function createSessionPool(selector: TokenSelector, sessionsMax: number):
 
   function spawnThread(): Thread {
     const worker = new Worker(new URL('../thread/session-thread.ts', import.meta.url), {
-      workerData: { choice: selector, openLock } satisfies ThreadData,
+      workerData: { selector, openLock } satisfies ThreadData,
       resourceLimits: { maxOldGenerationSizeMb: THREAD_HEAP_MB },
     });
     const thread: Thread = { worker, id: worker.threadId, current: null, sinceMs: 0, backoffUntilMs: 0 };
@@ -112,12 +112,12 @@ export function createSessionPool(selector: TokenSelector, sessionsMax: number):
 
   function dispatch(): void {
     if (isIdle()) onIdle();
-    for (let at = 0; at < queue.length && !reloading; ) {
-      const { threadId } = queue[at]!;
+    for (let index = 0; index < queue.length && !reloading; ) {
+      const { threadId } = queue[index]!;
       const thread = availableThreads().find(({ id }) => id === threadId) ?? findFreeThread();
       if (!thread) return;
-      if (thread.current === null) assign(thread, queue.splice(at, 1)[0]!);
-      else at += 1;
+      if (thread.current === null) assign(thread, queue.splice(index, 1)[0]!);
+      else index += 1;
     }
   }
 
@@ -159,8 +159,8 @@ export function createSessionPool(selector: TokenSelector, sessionsMax: number):
         };
         const timer = setTimeout(() => {
           pending.isTimedOut = true;
-          const at = queue.indexOf(pending);
-          if (at >= 0) queue.splice(at, 1);
+          const index = queue.indexOf(pending);
+          if (index >= 0) queue.splice(index, 1);
           reject(new HsmError('slow', `the token did not respond within ${timeoutMs / 1000} s`));
         }, timeoutMs);
         queue.push(pending);

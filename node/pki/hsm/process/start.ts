@@ -79,7 +79,7 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
   const pool = shutdown.add(createSessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions));
   const token = createHsmToken(pool, {
     pin: hsm.pin,
-    refused: createRejectedPinStore(join(layout.hsm, 'refused-pin')),
+    rejectedPins: createRejectedPinStore(join(layout.hsm, 'refused-pin')),
     timeoutMs: hsm.timeoutMs,
     sessionsMax: hsm.sessions,
     log,

@@ -32,7 +32,7 @@ const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
 
 export interface TokenOptions {
   readonly pin: PinSource | undefined;
-  readonly refused: RejectedPins;
+  readonly rejectedPins: RejectedPins;
   readonly timeoutMs: number;
   readonly sessionsMax: number;
   readonly log: Log;
@@ -40,7 +40,7 @@ export interface TokenOptions {
 
 export interface Token extends HsmPort, Pick<HsmConsolePort, 'state' | 'unlock' | 'trustedKeys'> {
   /** Whether the token enforces the attributes of a sealing key (thread/key-protection.ts). */
-  guard(request: { id: string }): Promise<string | null>;
+  checkKeyProtection(request: { id: string }): Promise<string | null>;
 }
 
 const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginResult, 'done'>, { state: HsmState; text: string }>> = {
@@ -59,7 +59,7 @@ const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginResult, 'done'>, { state: Hsm
 };
 
 export function createHsmToken(pool: SessionPool, options: TokenOptions): Token {
-  const { refused, timeoutMs, log } = options;
+  const { rejectedPins, timeoutMs, log } = options;
   let enteredPin: string | null = null;
   let state: HsmState = 'absent';
   /** The reason for the state. Null until the token is first contacted. */
@@ -69,13 +69,13 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
   /** In-flight key creations. Two concurrent ones would create duplicates, of which lookups find either. */
   const generating = new Map<string, Promise<unknown>>();
 
-  function setState(next: HsmState, why = ''): void {
+  function setState(next: HsmState, nextReason = ''): void {
     const isUnchanged = next === state && reason !== null;
     state = next;
-    reason = why;
+    reason = nextReason;
     if (isUnchanged) return;
     if (next === 'ready') log.info('the token is ready');
-    else log.warn({ state, why }, 'the token is not ready');
+    else log.warn({ state, why: nextReason }, 'the token is not ready');
   }
 
   function unavailable(next: HsmState, text: string): HsmError {
@@ -105,7 +105,7 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     if (result.kind === 'done') return result.value as Result<ThreadPort[Name]>;
     if (result.kind === 'refused') throw new HsmError(result.code, result.message);
     if (result.kind === 'absent') throw unavailable('absent', result.message);
-    if (result.kind === 'log-in') throw new LoginRequiredError(result.threadId);
+    if (result.kind === 'login-required') throw new LoginRequiredError(result.threadId);
     log.error({ operation, module: result.message }, 'the module failed');
     throw new ModuleFailureError(`the module failed: ${result.message}`);
   }
@@ -113,20 +113,20 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
   async function tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
     const result = await callToken('logIn', { pin, isManual }, LOGIN_MS_MAX, threadId);
     if (result === 'done') {
-      refused.clear();
+      rejectedPins.clear();
       setState('ready');
       return;
     }
-    if (result === 'refused') refused.add(pin, enteredPin ?? readPin(options.pin).pin);
+    if (result === 'refused') rejectedPins.add(pin, enteredPin ?? readPin(options.pin).pin);
     throw unavailable(LOGIN_PROBLEMS[result].state, LOGIN_PROBLEMS[result].text);
   }
 
   async function logIn(threadId?: number): Promise<void> {
     // The token's PIN may have been changed since, and the file updated.
-    if (options.pin && enteredPin !== null && refused.has(enteredPin)) enteredPin = null;
+    if (options.pin && enteredPin !== null && rejectedPins.has(enteredPin)) enteredPin = null;
     const read = enteredPin === null ? readPin(options.pin) : { pin: enteredPin };
     if (read.pin === null) throw unavailable('no-pin', read.problem);
-    if (refused.has(read.pin)) throw unavailable('wrong-pin', LOGIN_PROBLEMS.refused.text);
+    if (rejectedPins.has(read.pin)) throw unavailable('wrong-pin', LOGIN_PROBLEMS.refused.text);
     await tryPin(read.pin, false, threadId);
   }
 
@@ -220,15 +220,15 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     },
     wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS),
     isTrusted: forward('isTrusted'),
-    ignoredGuard: forward('ignoredGuard'),
-    sealingLimit: forward('sealingLimit'),
+    findUnenforcedProtection: forward('findUnenforcedProtection'),
+    findSealingLimit: forward('findSealingLimit'),
     trustedKeys: forward('trustedKeys'),
-    makeSealingKey: (request) => createOnce('makeSealingKey', request),
+    generateSealingKey: (request) => createOnce('generateSealingKey', request),
     sealingKeys: forward('sealingKeys'),
     seal: forward('seal'),
     open: forward('open'),
     wrapSealingKey: forward('wrapSealingKey'),
-    takeSealingKey: (request) => createOnce('takeSealingKey', request),
+    importSealingKey: (request) => createOnce('importSealingKey', request),
     removeSealingKey: forward('removeSealingKey'),
     generate: (request) => createOnce('generate', request, GENERATE_TIMEOUT_MS),
     async importKey(request) {
@@ -239,12 +239,12 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     sign: forward('sign'),
     async unwrapRsa(request) {
       const startMs = performance.now();
-      const { key, byModule } = await perform('unwrapRsa', request);
+      const { key, isPaddingCheckedByModule } = await perform('unwrapRsa', request);
       const tookMs = performance.now() - startMs;
-      if (byModule) await sleep(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
+      if (isPaddingCheckedByModule) await sleep(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
       return key;
     },
-    guard: forward('guard'),
+    checkKeyProtection: forward('checkKeyProtection'),
     deriveSharedSecret: forward('deriveSharedSecret'),
     remove: forward('remove'),
   };

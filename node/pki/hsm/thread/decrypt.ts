@@ -25,29 +25,30 @@ import {
 export interface UnwrapResult {
   readonly key: Uint8Array;
   /** The module checked the padding, so its timing may leak the result. */
-  readonly byModule: boolean;
+  readonly isPaddingCheckedByModule: boolean;
 }
 
 export function unwrapRsa(session: TokenSession, request: RsaRequest): UnwrapResult {
   const cached = session.privateKeys.get(request.uri);
   // Such a ciphertext never reaches the token, which therefore could not reveal that the cached key has been replaced.
-  if (cached && !isInRange(request.ciphertext, cached.numbers)) session.privateKeys.delete(request.uri);
-  const { handle: key, numbers: modulus } = getPrivateKey(session, request.uri, 'rsa');
+  if (cached && !isInRange(request.ciphertext, cached.publicParameters))
+    session.privateKeys.delete(request.uri);
+  const { handle: key, publicParameters: modulus } = getPrivateKey(session, request.uri, 'rsa');
   const random = randomBytes(request.lengthBytes);
   const bytes = modulus.length;
   // Some senders drop leading zeros. The ciphertext's length and value are public, so returning early leaks nothing.
-  const missing = bytes - request.ciphertext.length;
-  if (missing < 0) return { key: random, byModule: false };
-  const ciphertext = Buffer.concat([Buffer.alloc(missing), request.ciphertext]);
-  if (!isInRange(ciphertext, modulus)) return { key: random, byModule: false };
+  const missingBytes = bytes - request.ciphertext.length;
+  if (missingBytes < 0) return { key: random, isPaddingCheckedByModule: false };
+  const ciphertext = Buffer.concat([Buffer.alloc(missingBytes), request.ciphertext]);
+  if (!isInRange(ciphertext, modulus)) return { key: random, isPaddingCheckedByModule: false };
   if (!supportsMechanism(session, RAW_RSA)) {
     const unwrapped = unwrapWithModulePadding(session, key, request.transport, ciphertext, random);
-    return { key: unwrapped, byModule: true };
+    return { key: unwrapped, isPaddingCheckedByModule: true };
   }
   const raw = decryptInToken(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
   const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
   raw.copy(block, bytes - raw.length);
-  return { key: unpadKey(block, request.transport, random), byModule: false };
+  return { key: unpadKey(block, request.transport, random), isPaddingCheckedByModule: false };
 }
 
 /** Modules in FIPS mode also reject 0, 1 and n - 1 (NIST SP 800-56B §7.1.2.1), so such a message would be deferred for ever. */
@@ -121,8 +122,8 @@ export function deriveSharedSecret(
   const peer = parsePublicKey(peerPublicKey).export({ format: 'jwk' }); // Node has verified that the point is on its curve.
   const curve = CURVES[peer.crv as keyof typeof CURVES];
   const isX25519 =
-    peer.crv === 'X25519' && X25519_PARAMETERS.some((parameters) => parameters.equals(key.numbers));
-  if (!isX25519 && !curve?.parameters.equals(key.numbers))
+    peer.crv === 'X25519' && X25519_PARAMETERS.some((parameters) => parameters.equals(key.publicParameters));
+  if (!isX25519 && !curve?.parameters.equals(key.publicParameters))
     throw new HsmError('wrong-key-type', 'the two keys are not on the same curve');
   const decode = (text: string | undefined): Buffer => Buffer.from(text!, 'base64url');
   const parameter = {

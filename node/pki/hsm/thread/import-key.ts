@@ -25,7 +25,7 @@ import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session
 /** One way to describe the key to a module. */
 interface KeyTemplateVariant {
   /** Its type and permitted operations. */
-  readonly kind: Template;
+  readonly typeAttributes: Template;
   readonly material: Template;
 }
 
@@ -40,16 +40,19 @@ const REJECTIONS: readonly number[] = [
   pkcs11.CKR_WRAPPED_KEY_LEN_RANGE,
 ];
 
+/** CKR_VENDOR_DEFINED is the highest of the 32 bits. */
+const isVendorDefined = (rv: number): boolean => rv >>> 31 === 1;
+
 /** Includes vendor-defined errors, with which some modules report their import policy. */
 function isRejection(error: unknown): boolean {
   const rv = pkcs11ErrorCode(error);
-  return rv !== null && (isCurveError(error) || REJECTIONS.includes(rv) || rv >>> 31 === 1);
+  return rv !== null && (isCurveError(error) || REJECTIONS.includes(rv) || isVendorDefined(rv));
 }
 
 export function importKey(session: TokenSession, request: { id: string; pkcs8: Uint8Array }): string {
   const pkcs8 = Buffer.from(request.pkcs8.buffer, request.pkcs8.byteOffset, request.pkcs8.length);
   try {
-    if (findKey(session, request) === null) create(session, Buffer.from(request.id), pkcs8);
+    if (findKey(session, request) === null) createKeyObject(session, Buffer.from(request.id), pkcs8);
   } finally {
     pkcs8.fill(0);
   }
@@ -57,13 +60,13 @@ export function importKey(session: TokenSession, request: { id: string; pkcs8: U
   return keyUri({ token, serial, id: Buffer.from(request.id) });
 }
 
-function create(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
+function createKeyObject(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
   const variants = buildVariants(parsePrivateKey(pkcs8));
   const common = privateKeyAttributes(id);
-  const importPlaintext = ({ kind, material }: KeyTemplateVariant): void =>
-    void session.p11.C_CreateObject(session.handle, [...common, ...kind, ...material]);
-  const importWrapped = ({ kind }: KeyTemplateVariant): void =>
-    unwrapPrivateKey(session, pkcs8, [...common, ...kind]);
+  const importPlaintext = ({ typeAttributes, material }: KeyTemplateVariant): void =>
+    void session.p11.C_CreateObject(session.handle, [...common, ...typeAttributes, ...material]);
+  const importWrapped = ({ typeAttributes }: KeyTemplateVariant): void =>
+    unwrapPrivateKey(session, pkcs8, [...common, ...typeAttributes]);
   const errors: string[] = [];
   for (const attempt of [importPlaintext, importWrapped]) {
     try {
@@ -102,13 +105,13 @@ const RSA_COMPONENTS = {
 function buildVariants(key: KeyObject): KeyTemplateVariant[] {
   const component = (name: string): Buffer =>
     Buffer.from(key.export({ format: 'jwk' })[name as 'd'] ?? '', 'base64url');
-  const typeAttributes = (value: number, uses: Template): Template => [
+  const buildTypeAttributes = (value: number, uses: Template): Template => [
     { type: pkcs11.CKA_KEY_TYPE, value },
     ...uses,
   ];
   const curveVariants = (keyType: number, uses: Template, names: readonly Buffer[]): KeyTemplateVariant[] =>
     names.map((value) => ({
-      kind: typeAttributes(keyType, uses),
+      typeAttributes: buildTypeAttributes(keyType, uses),
       material: [
         { type: pkcs11.CKA_EC_PARAMS, value },
         { type: pkcs11.CKA_VALUE, value: component('d') },
@@ -120,7 +123,7 @@ function buildVariants(key: KeyObject): KeyTemplateVariant[] {
         type,
         value: component(name),
       }));
-      return [{ kind: typeAttributes(pkcs11.CKK_RSA, KEY_USES.rsa), material }];
+      return [{ typeAttributes: buildTypeAttributes(pkcs11.CKK_RSA, KEY_USES.rsa), material }];
     }
     case 'ec': {
       const curve = CURVES[key.export({ format: 'jwk' }).crv as keyof typeof CURVES];

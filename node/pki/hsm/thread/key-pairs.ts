@@ -189,7 +189,7 @@ function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
   const [publicParameters] = readAttributes(session, handle, [attribute]);
   // Some modules prefix the modulus with a zero byte, but its length must equal that of a ciphertext.
   const start = kind === 'rsa' ? publicParameters!.findIndex((octet) => octet !== 0) : 0;
-  return { handle, kind, numbers: publicParameters!.subarray(start) };
+  return { handle, kind, publicParameters: publicParameters!.subarray(start) };
 }
 
 export function remove(session: TokenSession, { uri }: { uri: string }): void {

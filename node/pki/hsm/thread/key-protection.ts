@@ -40,18 +40,18 @@ const TRANSIENT_ERRORS: readonly number[] = [
 
 /** Returns null if the key is protected, otherwise a description of the leak. */
 export function checkKeyProtection(session: TokenSession, { id }: { id: string }): string | null {
-  const ignored = unenforcedAttribute(
+  const unenforced = findUnenforcedAttribute(
     session,
     findObject(session, sealingKeyTemplate(id), `sealing key ${id}`),
   );
-  return ignored && LEAK_MESSAGES[ignored];
+  return unenforced && LEAK_MESSAGES[unenforced];
 }
 
 /** See `HsmPort.findUnenforcedProtection`. */
 export function findUnenforcedProtection(session: TokenSession): ProtectionAttribute | null {
   const key = withProtection((attributes) => generateTestKey(session, attributes));
   try {
-    return unenforcedAttribute(session, key);
+    return findUnenforcedAttribute(session, key);
   } finally {
     session.p11.C_DestroyObject(session.handle, key);
   }
@@ -70,11 +70,11 @@ export function findSealingLimit(session: TokenSession): SealingLimit | null {
   };
   if (tryProtection(SHAREABLE) === null) return null;
   const error = tryProtection(UNEXTRACTABLE);
-  if (error === null) return { to: 'share', rejected: 'CKA_WRAP_WITH_TRUSTED' };
+  if (error === null) return { operation: 'share', rejected: 'CKA_WRAP_WITH_TRUSTED' };
   const without = (name: string): Protection =>
     Object.fromEntries(Object.entries(UNEXTRACTABLE).filter(([other]) => other !== name));
   const attribute = Object.keys(UNEXTRACTABLE).find((name) => tryProtection(without(name)) === null);
-  return { to: 'seal', rejected: attribute ?? `the attributes of a sealing key (${error})` };
+  return { operation: 'seal', rejected: attribute ?? `the attributes of a sealing key (${error})` };
 }
 
 /** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
@@ -95,7 +95,7 @@ function generateTestKey({ p11, handle }: TokenSession, attributes: Template): H
   }
 }
 
-function unenforcedAttribute(session: TokenSession, key: Handle): ProtectionAttribute | null {
+function findUnenforcedAttribute(session: TokenSession, key: Handle): ProtectionAttribute | null {
   const { p11, handle } = session;
   wrappingKey(session); // Generated locally, and not marked as trusted.
   const untrusted = findObject(session, wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');

@@ -45,7 +45,7 @@ const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
   'ed25519-sign': [[requirement('CKM_EDDSA', CKM_EDDSA, pkcs11.CKF_SIGN)]],
 };
 
-export function missingMechanisms(session: TokenSession): HsmStatus['lacks'] {
+export function listMissingMechanisms(session: TokenSession): HsmStatus['lacks'] {
   return (Object.keys(USES) as HsmUse[]).flatMap((use) => {
     const missing = USES[use].map((variant) => variant.find((item) => !supportsMechanism(session, item)));
     const [first] = missing;

@@ -6,15 +6,15 @@ import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
 import { importKey } from './import-key.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
 import { checkKeyProtection, findSealingLimit, findUnenforcedProtection } from './key-protection.ts';
-import { missingMechanisms } from './mechanisms.ts';
+import { listMissingMechanisms } from './mechanisms.ts';
 import {
+  generateSealingKey,
+  importSealingKey,
   isTrusted,
-  makeSealingKey,
   open,
   removeSealingKey,
   seal,
   sealingKeys,
-  takeSealingKey,
   trustedKeys,
   wrappingKey,
   wrapSealingKey,
@@ -27,7 +27,7 @@ export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 /** Needs no PIN. */
 function tokenInfo(session: TokenSession): TokenInfo {
   const { flags: _, ...token } = session.token;
-  return { token, lacks: missingMechanisms(session) };
+  return { token, lacks: listMissingMechanisms(session) };
 }
 
 export const OPERATIONS = {
@@ -35,16 +35,16 @@ export const OPERATIONS = {
   wrappingKey,
   isTrusted,
   trustedKeys,
-  makeSealingKey,
+  generateSealingKey,
   sealingKeys,
   seal,
   open,
   wrapSealingKey,
-  takeSealingKey,
+  importSealingKey,
   removeSealingKey,
-  guard: checkKeyProtection,
-  ignoredGuard: findUnenforcedProtection,
-  sealingLimit: findSealingLimit,
+  checkKeyProtection,
+  findUnenforcedProtection,
+  findSealingLimit,
   generate,
   importKey,
   findKey,

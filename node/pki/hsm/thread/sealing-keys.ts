@@ -86,7 +86,7 @@ const createSealingKey = (id: string, create: (template: Template) => Handle): H
 const exists = (session: TokenSession, id: string): boolean =>
   findObjects(session, sealingKeyTemplate(id)).length > 0;
 
-export function makeSealingKey(session: TokenSession, { id }: { id: string }): void {
+export function generateSealingKey(session: TokenSession, { id }: { id: string }): void {
   if (exists(session, id)) return;
   const { p11, handle } = session;
   const length = { type: pkcs11.CKA_VALUE_LEN, value: KEY_BYTES };
@@ -216,14 +216,14 @@ export const trustedKeys = (session: TokenSession): Buffer[] =>
 
 export function wrapSealingKey(
   session: TokenSession,
-  { id, forKey }: { id: string; forKey: Uint8Array },
+  { id, recipientKey }: { id: string; recipientKey: Uint8Array },
 ): Buffer {
   const notTrusted = (): HsmError =>
     new HsmError(
       'not-trusted',
       'the security officer has not marked that wrapping key as trusted: sealgate hsm trust',
     );
-  const wrapping = findTrustedObject(session, forKey);
+  const wrapping = findTrustedObject(session, recipientKey);
   if (!wrapping) throw notTrusted();
   const key = findObject(session, sealingKeyTemplate(id), `sealing key ${id}`);
   try {
@@ -248,7 +248,7 @@ const UNWRAP_ERRORS = [
   pkcs11.CKR_GENERAL_ERROR,
 ];
 
-export function takeSealingKey(
+export function importSealingKey(
   session: TokenSession,
   { id, wrapped }: { id: string; wrapped: Uint8Array },
 ): void {

@@ -25,7 +25,7 @@ import {
 } from './token-session.ts';
 
 export interface ThreadData {
-  readonly choice: TokenSelector;
+  readonly selector: TokenSelector;
   /** Shared by the threads of a pool: 1 while one of them opens a session. */
   readonly openLock: Int32Array;
 }
@@ -37,7 +37,7 @@ export type ThreadJob = {
 export type ThreadResult =
   | { readonly kind: 'done'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly code: HsmErrorCode; readonly message: string }
-  | { readonly kind: 'log-in'; readonly threadId: number }
+  | { readonly kind: 'login-required'; readonly threadId: number }
   | { readonly kind: 'absent'; readonly message: string }
   | { readonly kind: 'no-session'; readonly message: string }
   /** The module's own error, `CKR_…`. */
@@ -89,14 +89,14 @@ const ERROR_HINTS: Readonly<Record<number, string>> = {
 const PERSISTENT_OPERATIONS: readonly ThreadJob['operation'][] = [
   'logIn',
   'wrappingKey',
-  'makeSealingKey',
-  'takeSealingKey',
+  'generateSealingKey',
+  'importSealingKey',
   'sealingKeys',
   'generate',
   'importKey',
 ];
 
-const { choice, openLock } = workerData as ThreadData;
+const { selector, openLock } = workerData as ThreadData;
 let p11: PKCS11 | null = null;
 let session: TokenSession | null = null;
 
@@ -104,8 +104,8 @@ let session: TokenSession | null = null;
 function open(): TokenSession {
   while (Atomics.compareExchange(openLock, 0, 0, 1) !== 0) Atomics.wait(openLock, 0, 1);
   try {
-    p11 ??= loadModule(choice.module);
-    return openSession(p11, choice);
+    p11 ??= loadModule(selector.module);
+    return openSession(p11, selector);
   } finally {
     Atomics.store(openLock, 0, 0);
     Atomics.notify(openLock, 0);
@@ -159,12 +159,12 @@ function runJob(job: ThreadJob): ThreadResult {
       return perform(job);
     } catch (error) {
       const rv = pkcs11ErrorCode(error);
-      if (error instanceof NotLoggedInError) return { kind: 'log-in', threadId };
+      if (error instanceof NotLoggedInError) return { kind: 'login-required', threadId };
       if (error instanceof TokenAbsentError) return { kind: 'absent', message: error.message };
       if (error instanceof HsmError) return refused(error.code, error.message);
       const { message } = error as Error;
       if (rv === null) return { kind: 'failed', message };
-      if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
+      if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'login-required', threadId };
       if (rv === pkcs11.CKR_SESSION_COUNT)
         return {
           kind: 'no-session',
@@ -178,7 +178,7 @@ function runJob(job: ThreadJob): ThreadResult {
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isKnownLoggedOut();
       dropSession();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
-      if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };
+      if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'login-required', threadId };
       return TOKEN_ABSENT_ERRORS.includes(rv)
         ? { kind: 'absent', message: `the token is not responding: ${message}` }
         : { kind: 'failed', message: ERROR_HINTS[rv] ? `${ERROR_HINTS[rv]} (${message})` : message };

@@ -50,7 +50,7 @@ function signInToken({ p11, handle }: TokenSession, key: Handle, mechanism: Mech
 
 /** Some modules reject a digest longer than the key instead of truncating it (FIPS 186-5 §6.4.1). */
 function truncateDigest(digest: Buffer, key: PrivateKey): Buffer {
-  const curve = Object.values(CURVES).find(({ parameters }) => parameters.equals(key.numbers));
+  const curve = Object.values(CURVES).find(({ parameters }) => parameters.equals(key.publicParameters));
   return digest.subarray(0, curve?.bytes);
 }
 

@@ -34,7 +34,7 @@ export interface PrivateKey {
   readonly handle: Handle;
   readonly kind: 'rsa' | 'curve';
   /** The modulus of an RSA key, or `CKA_EC_PARAMS` of an elliptic-curve key. */
-  readonly numbers: Buffer;
+  readonly publicParameters: Buffer;
 }
 
 export interface TokenSession {

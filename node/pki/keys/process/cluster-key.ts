@@ -11,7 +11,7 @@ import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
-import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type AnyClusterKey, openClusterKeys, sealClusterKeys } from './cluster-key-box.ts';
 import { TokenKey, type TokenKeys } from './token-keys.ts';
 import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
@@ -59,7 +59,7 @@ export class ClusterKey {
     let sealed = await vault.get(name);
     if (!sealed && mayCreate) {
       const fresh = randomBytes(CLUSTER_KEY_BYTES);
-      const box = sealToPublicKey(rawPublicKey(createPublicKey(nodeKey)), fresh);
+      const box = sealToPublicKey(exportRawPublicKey(createPublicKey(nodeKey)), fresh);
       fresh.fill(0);
       sealed = await vault.put(name, box, { onlyIfAbsent: true });
     }
@@ -127,9 +127,9 @@ export class ClusterKey {
     for (const key of inToken) if (!(await key.ensureInToken())) return false;
     if (inToken.some((key) => key.isWrapped)) {
       const tokenKey = await tokens.call((hsm) => hsm.wrappingKey({}));
-      const own = { node, nodeKey: rawPublicKey(createPublicKey(nodeKey)), tokenKey };
+      const ownHolder = { node, nodeKey: exportRawPublicKey(createPublicKey(nodeKey)), tokenKey };
       // Another gateway may have stored newer keys meanwhile. The next poll handles those.
-      if (!(await vault.replace(name, sealed, await sealClusterKeys(own, keys, node)))) return true;
+      if (!(await vault.replace(name, sealed, await sealClusterKeys(ownHolder, keys, node)))) return true;
       await purgeReplacedValues(vault, node);
       await this.refresh();
     } else this.#lastImportedBox = Buffer.from(sealed);
@@ -172,7 +172,7 @@ export class ClusterKey {
   }
 
   close(): void {
-    for (const key of this.#keys) key.forget();
+    for (const key of this.#keys) key.destroy();
   }
 
   get #currentKey(): AnyClusterKey {

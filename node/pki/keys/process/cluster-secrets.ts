@@ -16,11 +16,11 @@ import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   type BoxSecret,
-  boxPrivateKey,
   deriveBoxSecret,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithSecret,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
@@ -47,20 +47,24 @@ export class SealingKeys {
   }
 
   /** Starts a series, unless this or another gateway already has. */
-  async begin(keyVersion: number): Promise<void> {
+  async createVersion(keyVersion: number): Promise<void> {
     const generate = (): Buffer => newBoxKey().privateKey;
-    const pkcs8 = await this.#vaultKeys.secret(versionedName(this.#name, keyVersion), generate);
+    const pkcs8 = await this.#vaultKeys.getOrCreateSecret(versionedName(this.#name, keyVersion), generate);
     pkcs8.fill(0);
   }
 
   /** Loads the series that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
   async refresh(keyVersion: number): Promise<void> {
-    const versions = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_KEY_VERSION, keyVersion]);
+    const versions = new Set([
+      ...(await this.#vaultKeys.listVersions(this.#name)),
+      FIRST_KEY_VERSION,
+      keyVersion,
+    ]);
     for (const version of versions) {
       if (this.#keys.has(version)) continue;
       const pkcs8 = await this.#vaultKeys.find(versionedName(this.#name, version));
       if (!pkcs8) continue;
-      this.#keys.set(version, boxPrivateKey(pkcs8));
+      this.#keys.set(version, importBoxPrivateKey(pkcs8));
       pkcs8.fill(0);
     }
   }
@@ -88,7 +92,7 @@ export class SealingKeys {
   publish(path: string): void {
     const key = this.#keys.get(this.#newestVersion());
     if (!key) return;
-    const raw = rawPublicKey(key);
+    const raw = exportRawPublicKey(key);
     if (!readIfExists(path)?.equals(raw)) writeDurable(path, raw, WORLD_READABLE_MODE);
   }
 
@@ -131,7 +135,7 @@ export class ClusterSecrets {
   }
 
   /**
-   * Creates the first series if it is missing, except for `decisions` (see `beginDecisions`). Anything that cannot be
+   * Creates the first series if it is missing, except for `decisions` (see `createDecisionsKey`). Anything that cannot be
    * loaded now is loaded on first use.
    */
   async load(): Promise<void> {
@@ -143,20 +147,20 @@ export class ClusterSecrets {
    * Separate from `load`, because a gateway that was upgraded while the log is read-only must still open its messages,
    * which does not need this key.
    */
-  async beginDecisions(): Promise<void> {
-    await this.decisions.begin(FIRST_KEY_VERSION);
+  async createDecisionsKey(): Promise<void> {
+    await this.decisions.createVersion(FIRST_KEY_VERSION);
     await this.decisions.refresh(FIRST_KEY_VERSION);
   }
 
   /** Starts a series, unless this or another gateway already has. */
-  async begin(keyVersion: number): Promise<void> {
+  async createVersion(keyVersion: number): Promise<void> {
     await this.#createMailKeys(keyVersion);
-    await this.decisions.begin(keyVersion);
+    await this.decisions.createVersion(keyVersion);
   }
 
   async #createMailKeys(keyVersion: number): Promise<void> {
-    await this.spool.begin(keyVersion);
-    const mac = await this.#vaultKeys.secret(versionedName(MAC, keyVersion), () =>
+    await this.spool.createVersion(keyVersion);
+    const mac = await this.#vaultKeys.getOrCreateSecret(versionedName(MAC, keyVersion), () =>
       randomBytes(MAC_KEY_BYTES),
     );
     mac.fill(0);
@@ -166,7 +170,7 @@ export class ClusterSecrets {
   async refresh(keyVersion: number): Promise<void> {
     await this.spool.refresh(keyVersion);
     await this.decisions.refresh(keyVersion);
-    const macs = [...(await this.#vaultKeys.series(MAC)), FIRST_KEY_VERSION, keyVersion];
+    const macs = [...(await this.#vaultKeys.listVersions(MAC)), FIRST_KEY_VERSION, keyVersion];
     for (const version of macs.sort((a, b) => b - a)) {
       if (version <= this.#macKeyVersion) return;
       const key = await this.#vaultKeys.find(versionedName(MAC, version));

@@ -13,7 +13,7 @@ import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.t
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
-import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KEY_IN_NO_TOKEN_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedHsmKey, HsmKeyTestResult, HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
@@ -36,7 +36,7 @@ export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'pee
       const request = { gateways, operation };
       const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
       try {
-        const result = await withTimeout(ipc.call('residentKey', request), timeoutMs);
+        const result = await withTimeout(ipc.call('forwardHsmOperation', request), timeoutMs);
         if (result === null) throw new Error('no other gateway completed the HSM operation in time');
         return result;
       } catch (error) {
@@ -150,30 +150,30 @@ export class HsmKeys {
   }
 
   /** The caller must verify a signature over a `prehashed` input. */
-  async use(key: HsmKeyRef, request: KeyOperation): Promise<Uint8Array> {
+  async perform(key: HsmKeyRef, request: KeyOperation): Promise<Uint8Array> {
     const { keyId, part, uriByGateway } = key;
     const operation = part === undefined ? request : { ...request, keyId, part };
     const { node, hsm } = this.#deps;
     const uri = uriByGateway[node];
-    const others = Object.keys(uriByGateway).filter((gateway) => gateway !== node);
+    const otherGateways = Object.keys(uriByGateway).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
       try {
         return verifyResult(key, operation, await performLocally(hsm, part ? uriById(part) : uri, operation));
       } catch (error) {
         // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
-        if ((code !== 'unavailable' && code !== 'wrong-key-type') || others.length === 0) throw error;
+        if ((code !== 'unavailable' && code !== 'wrong-key-type') || otherGateways.length === 0) throw error;
       }
     }
     try {
-      if (others.length === 0) throw new KeysError('unavailable', unreachableMessage(keyId, hsm));
-      return verifyResult(key, operation, (await this.#forward(others, operation)) as Uint8Array);
+      if (otherGateways.length === 0) throw new KeysError('unavailable', unreachableMessage(keyId, hsm));
+      return verifyResult(key, operation, (await this.#forward(otherGateways, operation)) as Uint8Array);
     } catch (error) {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
       // The key's token may have been moved here. Verify it first, since a different key of that name would decrypt
       // every message to random bytes.
       const found = await testKeyInToken(hsm, key).catch(() => null);
-      if (!found || found.kind === 'lacking') throw error;
+      if (!found || found.kind === 'missing') throw error;
       return verifyResult(key, operation, await performLocally(hsm, uriById(part ?? keyId), operation));
     }
   }
@@ -181,9 +181,9 @@ export class HsmKeys {
   /** See `KeysPort.testHsmKey`. */
   async test(key: HsmKeyRef): Promise<HsmKeyTestResult> {
     const { node, hsm } = this.#deps;
-    if (!hsm) return { kind: 'lacking' };
+    if (!hsm) return { kind: 'missing' };
     const found = await testKeyInToken(hsm, key);
-    if (found.kind !== 'lacking' || key.uriByGateway[node] === undefined) return found;
+    if (found.kind !== 'missing' || key.uriByGateway[node] === undefined) return found;
     // A module whose store is unavailable may appear empty, as SoftHSM does. It then has no wrapping key and cannot
     // create one, so this throws.
     await hsm.wrappingKey({}).catch(rethrowAsKeysError);
@@ -194,12 +194,14 @@ export class HsmKeys {
    * Serves operations forwarded by other gateways. `findLocation` consults the log and rejects with `no-such-key` for a
    * non-HSM key.
    */
-  forGateways(findLocation: (keyId: string) => Promise<HsmLocation>): ForwardedOperationsPort {
+  createForwardedOperationsPort(
+    findLocation: (keyId: string) => Promise<HsmLocation>,
+  ): ForwardedOperationsPort {
     return {
-      operateFor: ({ gateway, operation }) => {
+      performForGateway: ({ gateway, operation }) => {
         const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
         this.#served.set(gateway, counts);
-        return countOperation(counts, () => this.#operateFor(operation, findLocation));
+        return countOperation(counts, () => this.#performForGateway(operation, findLocation));
       },
     };
   }
@@ -209,7 +211,7 @@ export class HsmKeys {
     return { forwarded: { ...this.#forwarded }, asked: served };
   }
 
-  async #operateFor(
+  async #performForGateway(
     operation: HsmOperation,
     findLocation: (keyId: string) => Promise<HsmLocation>,
   ): Promise<HsmResult> {
@@ -263,7 +265,7 @@ export function createHsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGatew
 
 const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
   hsm
-    ? `key ${keyId} was made in an HSM, and ${IN_NO_TOKEN}`
+    ? `key ${keyId} was made in an HSM, and ${KEY_IN_NO_TOKEN_MESSAGE}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
 const uriById = (id: string): string => `pkcs11:id=${id};type=private`;
@@ -278,13 +280,13 @@ async function importIntoToken(hsm: Hsm, id: string, key: KeyObject): Promise<st
 
 async function testKeyInToken(hsm: Hsm, key: HsmKeyRef): Promise<HsmKeyTestResult> {
   const uri = await hsm.findKey({ id: key.part ?? key.keyId }).catch(rethrowAsKeysError);
-  if (uri === null) return { kind: 'lacking' };
+  if (uri === null) return { kind: 'missing' };
   try {
     return (await holdsKey(key, (operation) => performLocally(hsm, uri, operation)))
-      ? { kind: 'proved', uri }
-      : { kind: 'lacking' };
+      ? { kind: 'verified', uri }
+      : { kind: 'missing' };
   } catch (error) {
-    if ((error as KeysError).code === 'wrong-key-type') return { kind: 'unproved' };
+    if ((error as KeysError).code === 'wrong-key-type') return { kind: 'unverified' };
     throw error;
   }
 }

@@ -121,7 +121,7 @@ export class KeyCache {
   }
 
   /** An HSM key as the log has it now, or null for a software key. Evicts a software copy that predates its move. */
-  async hsmKey(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
+  async findHsmKey(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
     const key = await this.#readHsmKey(keyId);
     if (key) this.#decrypted.delete(keyId);
     return key;
@@ -135,9 +135,9 @@ export class KeyCache {
     return { key, decrypts: usage === 'encrypt' || usage === 'both' };
   }
 
-  lend(keyId: string, key: KeyObject, forMs: number): void {
-    this.#lent.set(keyId, { key: { form: 'pkcs8', key }, untilMs: this.#now() + forMs });
-    setTimeout(() => this.#lent.delete(keyId), forMs).unref();
+  lend(keyId: string, key: KeyObject, durationMs: number): void {
+    this.#lent.set(keyId, { key: { form: 'pkcs8', key }, untilMs: this.#now() + durationMs });
+    setTimeout(() => this.#lent.delete(keyId), durationMs).unref();
   }
 
   evict(keyId: string): void {

@@ -18,7 +18,9 @@ export const computeSignatureValue = lazy(
   async () => (await import('./openpgp-key-object.ts')).computeSignatureValue,
 );
 export const signInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).signInHsm);
-export const sessionKeyInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).sessionKeyInHsm);
+export const decryptSessionKeyInHsm = lazy(
+  async () => (await import('./openpgp-in-hsm.ts')).decryptSessionKeyInHsm,
+);
 export const testOpenPgpInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).testOpenPgpInHsm);
 export const generateOpenPgpInHsm = lazy(
   async () => (await import('./openpgp-into-hsm.ts')).generateOpenPgpInHsm,

@@ -90,7 +90,7 @@ export class MasterKeyJob {
       const state = await this.#ports.token.publish();
       if (state.home === 'token' || state.move) await this.#importOrRequestKey();
       if (state.move) await this.#move(state, state.move);
-      else if (state.moves > this.#movesApplied) await this.#applyMove(state);
+      else if (state.moveCount > this.#movesApplied) await this.#applyMove(state);
       if (!state.move && state.home === 'token') await this.#distribute(state);
       this.#report('');
     } catch (error) {
@@ -124,13 +124,13 @@ export class MasterKeyJob {
     const series = secretsVersion(state, removals);
     const wrapped = await keyReplacer.run({ replacement: `move-${number}`, series, holders, moveTo: to });
     const at = Date.now();
-    const begun = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
+    const moveStartedEvent = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
       ({ kind }) => kind === 'ClusterKeyMoveBegun',
     );
     const meta = {
       requestId: `key-move|${number}`,
       actor: `node/${node}`,
-      reason: begun?.reason ?? '',
+      reason: moveStartedEvent?.reason ?? '',
       atMs: at,
     };
     await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { type: 'EndKeyMove', number, at }, meta);
@@ -144,7 +144,7 @@ export class MasterKeyJob {
     await clusterKey.refresh();
     await loadSecrets(secretsVersion(state, removals));
     await purgeReplacedValues(ledger.vault, node);
-    this.#movesApplied = state.moves;
+    this.#movesApplied = state.moveCount;
   }
 
   async #importOrRequestKey(): Promise<void> {
@@ -192,7 +192,10 @@ export class MasterKeyJob {
 export interface OwnTokenPorts {
   readonly node: string;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly hsm: Pick<HsmPort, 'status' | 'wrappingKey' | 'isTrusted' | 'ignoredGuard' | 'sealingLimit'>;
+  readonly hsm: Pick<
+    HsmPort,
+    'status' | 'wrappingKey' | 'isTrusted' | 'findUnenforcedProtection' | 'findSealingLimit'
+  >;
 }
 
 type TokenFacts = Omit<GatewayToken, 'node' | 'trusts'>;
@@ -242,7 +245,8 @@ export class OwnToken {
     const isCopy =
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
-    const command = { type: 'TellToken', ...own, token, at } as const;
+    // `TellToken` publishes this gateway's token to the cluster.
+    const command = { type: 'PublishToken', ...own, token, at } as const;
     // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
@@ -256,13 +260,15 @@ export class OwnToken {
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
     const missingMechanism = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
-    const limit = missingMechanism('seal') ? null : await hsm.sealingLimit({});
+    const limit = missingMechanism('seal') ? null : await hsm.findSealingLimit({});
     // A bare attribute name would mean that the token ignores the attribute.
-    const rejected = (to: SealingLimit['to']) => (limit?.to === to ? `support for ${limit.rejected}` : null);
+    const describeLimit = (operation: SealingLimit['operation']) =>
+      limit?.operation === operation ? `support for ${limit.rejected}` : null;
     // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.
-    const missingForSealing = missingMechanism('seal') ?? rejected('seal') ?? (await hsm.ignoredGuard({}));
+    const missingForSealing =
+      missingMechanism('seal') ?? describeLimit('seal') ?? (await hsm.findUnenforcedProtection({}));
     if (missingForSealing) return { ...facts, lacks: { to: 'seal', mechanism: missingForSealing } };
-    const missingForSharing = missingMechanism('move-sealing-key') ?? rejected('share');
+    const missingForSharing = missingMechanism('move-sealing-key') ?? describeLimit('share');
     return missingForSharing ? { ...facts, lacks: { to: 'share', mechanism: missingForSharing } } : facts;
   }
 }

@@ -15,7 +15,7 @@ export function createNodeCaOperations(
 ): Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'> {
   const generate = () => generateKeyPairSync('ec', { namedCurve: CURVE });
   const loadCaKey = (authority: NodeAuthorityName, keyVersion: number): Promise<KeyObject> =>
-    vaultKeys.privateKey(`node-ca/${authority}-${keyVersion}`, generate);
+    vaultKeys.getOrCreatePrivateKey(`node-ca/${authority}-${keyVersion}`, generate);
   return {
     nodeAuthorityKey: async ({ authority, series: keyVersion }) =>
       createPublicKey(await loadCaKey(authority, keyVersion)).export({ format: 'der', type: 'spki' }),

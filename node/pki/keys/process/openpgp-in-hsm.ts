@@ -14,7 +14,7 @@ import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
 import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, wrongKeyError } from './hsm-keys.ts';
-import { mpiPair, type SigningInput, signingDigest } from './openpgp-key-object.ts';
+import { encodeMpiPair, type SigningInput, signingDigest } from './openpgp-key-object.ts';
 import { findSessionKey, type Pkesk, parseSessionKey, payloadLengths } from './openpgp-session.ts';
 
 /** In the order of the public key. */
@@ -36,10 +36,10 @@ export async function listHsmKeyParts({
 
 /** A token has the key only if it has every part. The key's URI is that of its last part. */
 export async function testOpenPgpInHsm(hsmKeys: HsmKeys, key: HsmOpenPgpRef): Promise<HsmKeyTestResult> {
-  let result: HsmKeyTestResult = { kind: 'lacking' };
+  let result: HsmKeyTestResult = { kind: 'missing' };
   for (const part of (await listHsmKeyParts(key)).values()) {
     result = await hsmKeys.test(part);
-    if (result.kind !== 'proved') break;
+    if (result.kind !== 'verified') break;
   }
   return result;
 }
@@ -68,7 +68,7 @@ export async function signWithHsmPart(
   if (hash === 'sha1') throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
   const tbs = signingDigest(hash, request);
   const signDigest = (scheme: 'rsa-pkcs1' | 'ecdsa'): Promise<Uint8Array> =>
-    hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme, hash }, tbs, prehashed: true });
+    hsmKeys.perform(part, { do: 'sign', keyId, scheme: { scheme, hash }, tbs, prehashed: true });
   switch (publicKey.asymmetricKeyType) {
     case 'rsa': {
       const signature = await signDigest('rsa-pkcs1');
@@ -83,7 +83,9 @@ export async function signWithHsmPart(
       return ecdsaToMpis(signature);
     }
     default:
-      return mpiPair(await hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme: 'ed25519' }, tbs }));
+      return encodeMpiPair(
+        await hsmKeys.perform(part, { do: 'sign', keyId, scheme: { scheme: 'ed25519' }, tbs }),
+      );
   }
 }
 
@@ -95,15 +97,15 @@ function verifiesDigestInfo(publicKey: KeyObject, signature: Uint8Array, digestI
   }
 }
 
-/** The two numbers of a verified Ecdsa-Sig-Value. Only the sequence can have a length of two octets, with P-521. */
+/** Converts r and s of a verified Ecdsa-Sig-Value. Only the SEQUENCE can have a two-byte length (0x81), with P-521. */
 function ecdsaToMpis(der: Uint8Array): Buffer {
-  const rAt = der[1] === 0x81 ? 5 : 4;
-  const rEnd = rAt + (der[rAt - 1] as number);
-  return Buffer.concat([encodeMpi(der.subarray(rAt, rEnd)), encodeMpi(der.subarray(rEnd + 2))]);
+  const rStart = der[1] === 0x81 ? 5 : 4;
+  const rEnd = rStart + (der[rStart - 1] as number);
+  return Buffer.concat([encodeMpi(der.subarray(rStart, rEnd)), encodeMpi(der.subarray(rEnd + 2))]);
 }
 
 /** See `KeysPort.openPgpSessionKey`. An unavailable HSM is an error, never a wrong key. */
-export async function sessionKeyInHsm(
+export async function decryptSessionKeyInHsm(
   hsmKeys: HsmKeys,
   key: HsmOpenPgpRef,
   pkesk: Uint8Array,
@@ -128,7 +130,7 @@ async function openRsa(hsmKeys: HsmKeys, part: HsmKeyRef, packet: Pkesk): Promis
     ciphertext,
   } as const;
   for (const lengthBytes of payloadLengths(packet)) {
-    const sessionKey = parseSessionKey(await hsmKeys.use(part, { ...request, lengthBytes }), packet);
+    const sessionKey = parseSessionKey(await hsmKeys.perform(part, { ...request, lengthBytes }), packet);
     if (sessionKey) return sessionKey;
   }
   return null;
@@ -144,7 +146,7 @@ async function openEcdh(
   const peer = point && toPublicKeyObject(key, point);
   if (!peer || !wrapped || hasLowOrder(peer)) return null;
   const peerPublicKey = peer.export({ type: 'spki', format: 'der' });
-  const shared = await hsmKeys.use(part, { do: 'deriveSharedSecret', keyId: part.keyId, peerPublicKey });
+  const shared = await hsmKeys.perform(part, { do: 'deriveSharedSecret', keyId: part.keyId, peerPublicKey });
   const payload = unwrapEcdh(key, shared, wrapped.data);
   return payload && parseSessionKey(payload, packet);
 }

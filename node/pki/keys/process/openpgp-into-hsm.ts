@@ -137,7 +137,7 @@ async function addSubkey(
   const algorithm = SUBKEYS[curve] ?? (bits > RSA_3072.bits ? PRIMARY_KEYS.rsa4096 : RSA_3072);
   const generate = async (id: string, algorithm: KeyAlgorithm): Promise<HsmKeyRef> => {
     const ref = await generatePart(hsmKeys, id, algorithm, Object.keys(primary.ref.uriByGateway));
-    if (await decryptsWithKey(ref, (operation) => hsmKeys.use(ref, operation))) return ref;
+    if (await decryptsWithKey(ref, (operation) => hsmKeys.perform(ref, operation))) return ref;
     throw new KeysError('wrong-key-type', 'the token does not decrypt with the new subkey');
   };
   const ref = await generate(`${keyId}.1`, algorithm).catch((error: KeysError) => {

@@ -86,15 +86,15 @@ function rsaKey({ n, e, d, p, q, u }: RsaParams): KeyObject {
 /** Uses ECPrivateKey (RFC 5915), because JWK does not support the Brainpool curves. */
 function ecKey({ oid, Q, d }: EcParams): KeyObject {
   const body = Buffer.concat([
-    der(0x02, Buffer.from([1])),
-    der(0x04, d),
-    der(0xa0, der(0x06, oid.oid)),
-    der(0xa1, der(0x03, Buffer.concat([Buffer.from([0]), Q]))),
+    encodeDerValue(0x02, Buffer.from([1])),
+    encodeDerValue(0x04, d),
+    encodeDerValue(0xa0, encodeDerValue(0x06, oid.oid)),
+    encodeDerValue(0xa1, encodeDerValue(0x03, Buffer.concat([Buffer.from([0]), Q]))),
   ]);
-  return createPrivateKey({ key: der(0x30, body), format: 'der', type: 'sec1' });
+  return createPrivateKey({ key: encodeDerValue(0x30, body), format: 'der', type: 'sec1' });
 }
 
-function der(tag: number, content: Uint8Array): Buffer {
+function encodeDerValue(tag: number, content: Uint8Array): Buffer {
   const length = content.length < 0x80 ? [content.length] : [0x81, content.length]; // At most 255: P-521 needs 223.
   return Buffer.concat([Buffer.from([tag, ...length]), content]);
 }
@@ -130,10 +130,10 @@ export async function computeSignatureValue(
     case enums.publicKey.ecdsa: {
       if (request.prehashed) throw new KeysError('wrong-key-type', 'ECDSA signs the data, not its digest');
       const rs = await signAsync(hash, request.input, { key, dsaEncoding: 'ieee-p1363' });
-      return mpiPair(rs);
+      return encodeMpiPair(rs);
     }
     case enums.publicKey.eddsaLegacy:
-      return mpiPair(await signAsync(null, signingDigest(hash, request), key));
+      return encodeMpiPair(await signAsync(null, signingDigest(hash, request), key));
     case enums.publicKey.ed25519:
     case enums.publicKey.ed448:
       return signAsync(null, signingDigest(hash, request), key); // RFC 9580 §5.2.3.4, §5.2.3.5: native octets
@@ -156,6 +156,6 @@ export function signingDigest(hash: SigningHash, request: SigningInput): Uint8Ar
   return request.input;
 }
 
-export function mpiPair(rs: Uint8Array): Buffer {
+export function encodeMpiPair(rs: Uint8Array): Buffer {
   return Buffer.concat([encodeMpi(rs.subarray(0, rs.length / 2)), encodeMpi(rs.subarray(rs.length / 2))]);
 }

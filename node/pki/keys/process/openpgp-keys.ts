@@ -18,30 +18,33 @@ function stripPadding(secretKey: Uint8Array): Uint8Array {
   const chunks: Uint8Array[] = [];
   for (const { tag, start, body, end } of scanPackets(secretKey)) {
     const isSecret = tag === TAG.secretKey || tag === TAG.secretSubkey;
-    const content = isSecret ? unpaddedBody(Buffer.from(secretKey.subarray(body, end))) : null;
+    const content = isSecret ? stripScalarPadding(Buffer.from(secretKey.subarray(body, end))) : null;
     chunks.push(content ? packetWith(tag, content) : secretKey.subarray(start, end));
   }
   return Buffer.concat(chunks);
 }
 
 /** RFC 9580 §5.5.3, version 4. Returns null if nothing needs to change. */
-function unpaddedBody(body: Buffer): Buffer | null {
+function stripScalarPadding(body: Buffer): Buffer | null {
+  // Layout: version (1) | creation time (4) | algorithm (1) | curve OID | public point | KDF (ECDH only) |
+  // S2K usage (1) | scalar | checksum (2).
   const algorithm = body[5] ?? 0;
   if (body[0] !== 4 || !CURVE_ALGORITHMS.includes(algorithm)) return null;
-  let at = 6 + 1 + (body[6] ?? 0); // The curve.
-  if (at + 2 > body.length) return null;
-  at += 2 + ((body.readUInt16BE(at) + 7) >> 3); // The public point.
-  if (algorithm === enums.publicKey.ecdh) at += 1 + (body[at] ?? 0);
-  if (body[at] !== 0) return null; // Locked.
-  const scalar = body.subarray(at + 3, -2);
+  let offset = 6 + 1 + (body[6] ?? 0); // The curve.
+  if (offset + 2 > body.length) return null;
+  offset += 2 + ((body.readUInt16BE(offset) + 7) >> 3); // The public point.
+  if (algorithm === enums.publicKey.ecdh) offset += 1 + (body[offset] ?? 0);
+  if (body[offset] !== 0) return null; // Locked.
+  const scalar = body.subarray(offset + 3, -2);
   const first = scalar.findIndex((octet) => octet !== 0);
   if (first <= 0) return null;
   const digits = scalar.subarray(first);
   const secret = Buffer.concat([Buffer.alloc(2), digits]);
-  secret.writeUInt16BE(digits.length * 8 - Math.clz32(digits[0] as number) + 24);
+  const leadingZeroBits = Math.clz32(digits[0] as number) - 24;
+  secret.writeUInt16BE(digits.length * 8 - leadingZeroBits); // An MPI starts with its length in bits.
   const checksum = Buffer.alloc(2);
   checksum.writeUInt16BE(secret.reduce((sum, octet) => (sum + octet) & 0xffff, 0));
-  return Buffer.concat([body.subarray(0, at + 1), secret, checksum]);
+  return Buffer.concat([body.subarray(0, offset + 1), secret, checksum]);
 }
 
 export type LockedPacket = SecretPacket & { decrypt(passphrase: string): Promise<void> };
@@ -113,7 +116,7 @@ export async function generateOpenPgpKeyPair(request: {
 export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string): Promise<NewOpenPgpKey> {
   if (secretKey.length > SECRET_KEY_BYTES_MAX) throw new KeysError('malformed', 'the key is too large');
   const key = await readImported(secretKey);
-  for (const packet of lockedPackets(key)) {
+  for (const packet of listLockedPackets(key)) {
     try {
       await packet.decrypt(passphrase).catch((error: Error) => {
         if (!isPadded(error, packet)) throw error;
@@ -162,7 +165,7 @@ export async function readOpenPgpSecret(secretKey: Uint8Array): Promise<PrivateK
   }
 }
 
-function lockedPackets(key: PrivateKey): LockedPacket[] {
+function listLockedPackets(key: PrivateKey): LockedPacket[] {
   return [key.keyPacket, ...key.subkeys.map((subkey) => subkey.keyPacket)].filter(
     (packet) => 'decrypt' in packet && !packet.isDecrypted() && !packet.isMissingSecretKeyMaterial(),
   ) as unknown as LockedPacket[];

@@ -57,7 +57,7 @@ export async function findSessionKey<Part extends AnyKeyPacket>(
   pkesk: Uint8Array,
   open: (packet: Pkesk, part: Part) => Promise<OpenPgpSessionKey | null>,
 ): Promise<OpenPgpSessionKey | null> {
-  let rejected: OpenPgpSessionKey | null = null;
+  let fallbackKey: OpenPgpSessionKey | null = null;
   let trials = 0;
   for (const found of await parsePkeskPackets(pkesk)) {
     if (!(found instanceof PublicKeyEncryptedSessionKeyPacket)) continue;
@@ -65,14 +65,14 @@ export async function findSessionKey<Part extends AnyKeyPacket>(
     const anonymous = packet.publicKeyID.isWildcard();
     for (const secret of anonymous ? packetsToTry(parts, packet) : packetsByKeyId(parts, packet)) {
       trials += 1;
-      if (trials > TRIALS_MAX) return rejected;
+      if (trials > TRIALS_MAX) return fallbackKey;
       if (trials > 1) await setImmediate();
       const opened = packet.publicKeyAlgorithm === secret.algorithm ? await open(packet, secret) : null;
       if (opened) return opened;
-      if (!anonymous) rejected = randomSessionKey(packet.version);
+      if (!anonymous) fallbackKey = randomSessionKey(packet.version);
     }
   }
-  return rejected;
+  return fallbackKey;
 }
 
 const packetsByKeyId = <Part extends AnyKeyPacket>(parts: readonly Part[], packet: Pkesk): Part[] =>

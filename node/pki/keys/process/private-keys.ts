@@ -9,7 +9,7 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
-import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
 import { createHsmKeyRef, type HsmKeys } from './hsm-keys.ts';
@@ -18,13 +18,13 @@ import {
   addOpenPgpSubkey,
   computeSignatureValue,
   decryptSessionKey,
+  decryptSessionKeyInHsm,
   exportLockedOpenPgpKey,
   extendOpenPgpInHsm,
   generateOpenPgpInHsm,
   generateOpenPgpKeyPair,
   importOpenPgpIntoHsm,
   importOpenPgpKey,
-  sessionKeyInHsm,
   signInHsm,
   testOpenPgpInHsm,
   toSigningKeyObject,
@@ -108,8 +108,8 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       return created;
     },
     async testHsmKey({ keyId }) {
-      const key = await keys.hsmKey(keyId);
-      if (!key) return { kind: 'lacking' };
+      const key = await keys.findHsmKey(keyId);
+      if (!key) return { kind: 'missing' };
       return key.form === 'resident' ? hsmKeys.test(key) : testOpenPgpInHsm(hsmKeys, key);
     },
     async copyToHsm({ keyId }) {
@@ -124,7 +124,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       return generateOpenPgpInHsm(hsmKeys, keyId, request);
     },
     async extendOpenPgpInHsm({ keyId, eventRef }) {
-      const key = await keys.hsmKey(keyId);
+      const key = await keys.findHsmKey(keyId);
       if (key?.form !== 'resident-openpgp')
         throw new KeysError('wrong-key-type', 'not an OpenPGP key in an HSM');
       await keys.assertUnused(keyIdFromEventRef(eventRef));
@@ -157,14 +157,14 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     },
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
       exportLockedOpenPgpKey(requireOpenPgpKey(await keys.get(keyId)), publicKey, passphrase),
-    async lendKey({ keyId, p12, password, forMs }) {
+    async lendKey({ keyId, p12, password, durationMs }) {
       const requested = await keys.readPublicKey(keyId);
       for (let index = 0, count = 1; index < count; index++) {
         const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
         count = keyCount;
         const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
         pkcs8.fill(0);
-        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, forMs);
+        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, durationMs);
       }
       throw new KeysError('malformed', 'the file contains a different key');
     },
@@ -181,17 +181,17 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return signWith(requireSoftwareKey(key), scheme, tbs);
       rejectSha1(scheme);
-      return hsmKeys.use(key, { do: 'sign', keyId, scheme, tbs });
+      return hsmKeys.perform(key, { do: 'sign', keyId, scheme, tbs });
     },
     async unwrapRsa(request) {
       const { keyId, transport, ciphertext, lengthBytes } = request;
       const key = await keys.get(keyId);
-      if (key.form === 'resident') return hsmKeys.use(key, { do: 'unwrapRsa', ...request });
+      if (key.form === 'resident') return hsmKeys.perform(key, { do: 'unwrapRsa', ...request });
       return unwrapWith(requireSoftwareKey(key), transport, ciphertext, lengthBytes);
     },
     async deriveSharedSecret(request) {
       const key = await keys.get(request.keyId);
-      if (key.form === 'resident') return hsmKeys.use(key, { do: 'deriveSharedSecret', ...request });
+      if (key.form === 'resident') return hsmKeys.perform(key, { do: 'deriveSharedSecret', ...request });
       return sharedSecretWith(requireSoftwareKey(key), request.peerPublicKey);
     },
     decapsulate: async ({ keyId, ciphertext }) =>
@@ -199,14 +199,14 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     async openPgpSessionKey({ keyId, pkesk }) {
       const key = await keys.get(keyId);
       return key.form === 'resident-openpgp'
-        ? sessionKeyInHsm(hsmKeys, key, pkesk)
+        ? decryptSessionKeyInHsm(hsmKeys, key, pkesk)
         : decryptSessionKey(requireOpenPgpKey(key), pkesk);
     },
     openPgpSign: async (request) => {
       const key = await keys.get(request.keyId);
       if (key.form === 'resident-openpgp') return signInHsm(hsmKeys, key, request);
       const packet = unlockedPackets(requireOpenPgpKey(key)).find(
-        (p) => p.getFingerprint() === request.fingerprint,
+        (candidate) => candidate.getFingerprint() === request.fingerprint,
       );
       const signer = packet && (await toSigningKeyObject(packet));
       if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
@@ -215,8 +215,8 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
     sealedKeySecret: ({ box }) => cluster.spool.deriveBoxSecret(box),
     mac: async ({ data }) => (statusKey ? macWithKey(statusKey, data) : cluster.statusMac(data)),
-    nodeKey: async () => rawPublicKey(deps.nodeKey),
-    async giveClusterKey(holder) {
+    nodeKey: async () => exportRawPublicKey(deps.nodeKey),
+    async distributeClusterKey(holder) {
       await clusterKey.refresh();
       await clusterKey.distribute([holder], clusterKey.keys);
     },
@@ -226,12 +226,13 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     refreshSecrets: ({ series }) => deps.loadSecrets(series),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     replacementProgress: async () => keyReplacer.progress,
-    makePdfPassword: ({ form, bits, subject, eventRef }) => passwords.generate(form, bits, subject, eventRef),
+    generatePdfPassword: ({ form, bits, subject, eventRef }) =>
+      passwords.generate(form, bits, subject, eventRef),
     sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
     movePdfPassword: ({ stream, version, to }) => passwords.move(stream, version, to),
     pdfMailboxName: async ({ stream, version }) =>
-      (await passwords.formerMailbox(stream, version)) ?? pdfMailboxName(webmail, stream, version),
+      (await passwords.findFormerMailboxName(stream, version)) ?? pdfMailboxName(webmail, stream, version),
     showPdfPassword: ({ stream, shownVersion }) => passwords.reveal(stream, shownVersion),
     openWebmailAccount: (request) => webmail.open(request),
     resetWebmailPassword: (request) => webmail.reset(request),

@@ -79,16 +79,16 @@ export class KeyReplacer {
   async #rotate(request: ReplacementRequest): Promise<number> {
     const { replacement, series: keyVersion, holders, moveTo } = request;
     await this.#clusterKey.refresh();
-    let state = (await this.#readState(replacement)) ?? (await this.#spread(request));
-    if (state.phase === 'switch') state = await this.#switch(state, holders);
+    let state = (await this.#readState(replacement)) ?? (await this.#distributeNewKey(request));
+    if (state.phase === 'switch') state = await this.#activateNewKey(state, holders);
     let wrapped = 0;
     if (state.phase === 'wrap') {
-      await this.#secrets.begin(keyVersion);
+      await this.#secrets.createVersion(keyVersion);
       wrapped = await this.#rewrap();
       state = await this.#writeState({ ...state, phase: moveTo ? 'drop' : 'done' });
     }
     if (state.phase === 'drop') {
-      await this.#dropOlder(state, holders);
+      await this.#dropOlderKeys(state, holders);
       await this.#writeState({ ...state, phase: 'done' });
     }
     return wrapped;
@@ -107,7 +107,7 @@ export class KeyReplacer {
     return state;
   }
 
-  async #spread({ replacement, holders, moveTo }: ReplacementRequest): Promise<State> {
+  async #distributeNewKey({ replacement, holders, moveTo }: ReplacementRequest): Promise<State> {
     const storeKind = moveTo ?? this.#clusterKey.storeKind;
     // Includes the holders, because one removed since the last attempt may know that attempt's key.
     const purpose = JSON.stringify([replacement, storeKind, ...holders.map(({ node }) => node)]);
@@ -117,7 +117,7 @@ export class KeyReplacer {
     return this.#writeState({ v: 1, replacement, phase: 'switch', keyId: newKey.id });
   }
 
-  async #switch(state: State, holders: readonly ClusterKeyHolder[]): Promise<State> {
+  async #activateNewKey(state: State, holders: readonly ClusterKeyHolder[]): Promise<State> {
     const { keys } = this.#clusterKey;
     const newKey = keys.find(({ id }) => id === state.keyId);
     if (!newKey) throw new KeysError('unavailable', 'the new cluster key has not reached this gateway yet');
@@ -131,7 +131,7 @@ export class KeyReplacer {
   }
 
   /** After a move, the old keys must remain neither in a gateway's key list nor in the database's old versions. */
-  async #dropOlder(state: State, holders: readonly ClusterKeyHolder[]): Promise<void> {
+  async #dropOlderKeys(state: State, holders: readonly ClusterKeyHolder[]): Promise<void> {
     const [currentKey] = this.#clusterKey.keys;
     if (currentKey?.id !== state.keyId)
       throw new KeysError('unavailable', 'the new cluster key is not active on this gateway yet');

@@ -119,7 +119,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
     keyId,
     p12: octets,
     password: z.string(),
-    forMs: z.number().int().positive().max(LOAN_MS_MAX),
+    durationMs: z.number().int().positive().max(LOAN_MS_MAX),
   }),
   eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
   replicateDataKey: z.strictObject({ subject }),
@@ -144,7 +144,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   sealedKeySecret: z.strictObject({ box: octets }),
   mac: z.strictObject({ purpose: z.literal('status-header'), data: octets }),
   nodeKey: z.strictObject({}),
-  giveClusterKey: holder,
+  distributeClusterKey: holder,
   nodeAuthorityKey: z.strictObject({ authority, series }),
   signAsNodeAuthority: z.strictObject({ authority, series, scheme, tbs: octets }),
   replaceClusterKey: z.strictObject({
@@ -157,7 +157,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   replacementProgress: z.strictObject({}),
   sealPhoneNumber: z.strictObject({ address: phoneOwner, number: z.string().regex(/^\+\d{8,15}$/) }),
   openPhoneNumber: z.strictObject({ address: phoneOwner, secret: recordedSecretSchema }),
-  makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, eventRef: pdfEventRef }),
+  generatePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, eventRef: pdfEventRef }),
   sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, eventRef: pdfEventRef }),
   checkPdfPassword: z.strictObject({ stream: pdfStream, version, password: pdfPassword }),
   movePdfPassword: z.strictObject({ stream: pdfStream, version, to: pdfStream }),
@@ -220,7 +220,7 @@ export const WEB_REQUESTS: RequestSchemas<WebKeysPort> = {
 
 /** Requests that `peer` forwards from other gateways. */
 export const GATEWAY_REQUESTS: RequestSchemas<ForwardedOperationsPort> = {
-  operateFor: z.strictObject({
+  performForGateway: z.strictObject({
     gateway: nodeId,
     operation: z.discriminatedUnion('do', [
       z.strictObject({ do: z.literal('sign'), ...sign, part, prehashed: z.boolean().optional() }),

@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { ClusterKey } from './cluster-key.ts';
 import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
 import { createForwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
@@ -33,7 +33,7 @@ export type KeysLedger = Pick<LedgerPort, 'identity' | 'readStream' | 'vault'> &
   readonly offline?: OfflineKeys;
 };
 
-const DECISIONS_RETRY_MS = 5000;
+const RETRY_MS = 5000;
 /** No event has version 0, so `web` cannot open any other secret as a server key. */
 const SERVER_KEY = { stream: SHARED_CERTIFICATES_STREAM, version: 0, kind: 'ServerKey' };
 
@@ -67,17 +67,17 @@ export async function runKeys(
     .catch((error: Error) => log.warn({ problem: error.message }, 'could not publish the HSM token'));
   const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens }, !isMember);
   const vaultKeys = new VaultKeys(ledger.vault, clusterKey, ledger.offline);
-  const cluster = new ClusterSecrets(vaultKeys);
+  const clusterSecrets = new ClusterSecrets(vaultKeys);
   const load = async (): Promise<void> => {
-    await cluster.load();
-    cluster.publish(layout);
+    await clusterSecrets.load();
+    clusterSecrets.publish(layout);
   };
   // While the HSM is unavailable, still serve the operations that do not need the cluster key.
   await load().catch((error: Error) => {
     if (clusterKey.storeKind !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
-  const keyReplacer = new KeyReplacer(vault, clusterKey, cluster);
+  const keyReplacer = new KeyReplacer(vault, clusterKey, clusterSecrets);
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
@@ -85,15 +85,15 @@ export async function runKeys(
   const forwarder = createForwardingClient(layout);
   const hsmKeys = new HsmKeys({ node, hsm, forward: forwarder.forward });
   const loadSecrets = async (keyVersion: number): Promise<void> => {
-    await cluster.refresh(keyVersion);
-    cluster.publish(layout);
+    await clusterSecrets.refresh(keyVersion);
+    clusterSecrets.publish(layout);
   };
   const masterKeyJob =
     token &&
     ownToken &&
     new MasterKeyJob({
       node,
-      nodeKey: rawPublicKey(nodeKey),
+      nodeKey: exportRawPublicKey(nodeKey),
       token: ownToken,
       clusterKey,
       keyReplacer,
@@ -105,7 +105,7 @@ export async function runKeys(
   const keys = createKeysService({
     keys: keyCache,
     hsmKeys,
-    cluster,
+    cluster: clusterSecrets,
     statusKey,
     loadSecrets,
     masterKeyProblem: () => masterKeyJob?.problem ?? '',
@@ -119,19 +119,19 @@ export async function runKeys(
   });
   const protectPort: PdfKeysPort = {
     pdfPassword: async ({ stream, version }) => (await passwords.open(stream, version)).password,
-    pdfMailbox: ({ stream, version }) => mailboxes.mailbox(stream, version),
-    webmailPassword: ({ stream, version }) => webmail.password(stream, version),
+    pdfMailbox: ({ stream, version }) => mailboxes.getMailbox(stream, version),
+    webmailPassword: ({ stream, version }) => webmail.getPassword(stream, version),
     signInSecret: ({ purpose }) => deriveSignInSecret(vaultKeys, purpose),
-    webmailPrivateKey: ({ stream, opened, method }) => webmail.privateKey(stream, opened, method),
-    webmailCodeKeys: ({ stream, opened }) => webmail.codeKeys(stream, opened),
-    webmailNameKey: () => webmail.nameKey(),
+    webmailPrivateKey: ({ stream, opened, method }) => webmail.getPrivateKey(stream, opened, method),
+    webmailCodeKeys: ({ stream, opened }) => webmail.getCodeKeys(stream, opened),
+    webmailNameKey: () => webmail.getNameKey(),
   };
   const webPort: WebKeysPort = {
-    openDecisionFileKey: ({ box }) => cluster.decisions.openBox(box),
+    openDecisionFileKey: ({ box }) => clusterSecrets.decisions.openBox(box),
     sealServerKey: ({ pkcs8 }) => vaultKeys.seal(`tls-server/${randomUUID()}`, SERVER_KEY, 'pkcs8', pkcs8),
     openServerKey: async ({ secret }) => (await vaultKeys.open(secret, SERVER_KEY)).secret,
   };
-  const forwardingPort = hsmKeys.forGateways((keyId) => keyCache.findLocation(keyId));
+  const forwardingPort = hsmKeys.createForwardedOperationsPort((keyId) => keyCache.findLocation(keyId));
   const servers = [
     await serveKeys<ForwardedOperationsPort>(
       layout.keysGatewaysSocket,
@@ -145,8 +145,8 @@ export async function runKeys(
   ];
   const stopLoading = retryUntilDone(async () => {
     await load();
-    await cluster.beginDecisions();
-    cluster.publish(layout);
+    await clusterSecrets.createDecisionsKey();
+    clusterSecrets.publish(layout);
   });
   // These are otherwise created on first use, which may come when there is no majority.
   const stopPreparing = retryUntilDone(async () => {
@@ -155,7 +155,7 @@ export async function runKeys(
       throw new Error('offline operation is not available yet');
     await vaultKeys.prepareJournal();
     await createTokenKeys(vaultKeys);
-    (await webmail.nameKey()).fill(0);
+    (await webmail.getNameKey()).fill(0);
   });
   masterKeyJob?.start();
   return {
@@ -175,7 +175,7 @@ function retryUntilDone(attempt: () => Promise<void>): () => Promise<void> {
   let running = Promise.resolve();
   const run = (): void => {
     running = attempt().catch(() => {
-      if (!stopped) timer = setTimeout(run, DECISIONS_RETRY_MS);
+      if (!stopped) timer = setTimeout(run, RETRY_MS);
     });
   };
   run();

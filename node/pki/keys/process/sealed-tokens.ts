@@ -27,10 +27,10 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 const tokenKey = (vaultKeys: VaultKeys, purpose: TokenPurpose): Promise<Buffer> =>
-  vaultKeys.secret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
+  vaultKeys.getOrCreateSecret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
 
 const orderKey = (vaultKeys: VaultKeys): Promise<KeyObject> =>
-  vaultKeys.privateKey('order-key', () => generateKeyPairSync('ed25519'));
+  vaultKeys.getOrCreatePrivateKey('order-key', () => generateKeyPairSync('ed25519'));
 
 /** Creates the keys that do not exist yet. */
 export async function createTokenKeys(vaultKeys: VaultKeys): Promise<void> {

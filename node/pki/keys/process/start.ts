@@ -18,12 +18,12 @@ import { runKeys } from './run-keys.ts';
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(createLeaderClient(layout.ledgerSocket));
+  const leaderClient = shutdown.add(createLeaderClient(layout.ledgerSocket));
   const hsm = shutdown.add(settings.hsm ? createHsmClient(layout) : null);
-  const token = hsm && { hsm, append: ledger.append, isLeader: cluster.isLeader };
-  const withOffline = { ...ledger, readStream: ledger.offline.readStream }; // Secrets made offline are usable at once.
+  const token = hsm && { hsm, append: ledger.append, isLeader: leaderClient.isLeader };
+  const offlineAwareLedger = { ...ledger, readStream: ledger.offline.readStream }; // Secrets made offline are usable at once.
   const run = (): Promise<RunningProcess> =>
-    runKeys(layout, withOffline, log, settings.statusKeyFile, hsm, token);
+    runKeys(layout, offlineAwareLedger, log, settings.statusKeyFile, hsm, token);
   const isTransient = (error: unknown): boolean =>
     isLogUnavailable(error) || error instanceof ClusterKeyPendingError;
   shutdown.add(await waitFor(log, 'the event log', run, isTransient));

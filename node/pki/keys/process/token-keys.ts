@@ -20,12 +20,12 @@ export type TokenPort = Pick<
   HsmPort,
   | 'wrappingKey'
   | 'isTrusted'
-  | 'makeSealingKey'
+  | 'generateSealingKey'
   | 'seal'
   | 'open'
   | 'sealingKeys'
   | 'wrapSealingKey'
-  | 'takeSealingKey'
+  | 'importSealingKey'
 >;
 
 interface CacheEntry {
@@ -46,7 +46,7 @@ export class TokenKeys {
 
   async generate(): Promise<TokenKey> {
     const id = randomBytes(TOKEN_KEY_ID_BYTES).toString('hex');
-    await this.call((hsm) => hsm.makeSealingKey({ id }));
+    await this.call((hsm) => hsm.generateSealingKey({ id }));
     return new TokenKey(this, id, new Uint8Array());
   }
 
@@ -66,7 +66,7 @@ export class TokenKeys {
   }
 
   /** Returns a copy of the cached result of `open` for this value. */
-  async cached(
+  async getOrUnwrap(
     name: string,
     wrapped: Uint8Array,
     open: () => Promise<Buffer | null>,
@@ -90,7 +90,7 @@ export class TokenKeys {
     return secret && Buffer.from(secret);
   }
 
-  forget(): void {
+  clearCache(): void {
     this.#cache.clear();
   }
 }
@@ -113,7 +113,7 @@ export class TokenKey implements WrappingKey {
 
   async unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null> {
     if (!this.hasWrapped(name, wrapped)) return null;
-    return this.#keys.cached(name, wrapped, async () => {
+    return this.#keys.getOrUnwrap(name, wrapped, async () => {
       const sealed = wrapped.subarray(1 + TOKEN_KEY_ID_BYTES);
       try {
         return Buffer.from(await this.#use((hsm) => hsm.open({ id: this.id, name, sealed }), ['malformed']));
@@ -129,8 +129,8 @@ export class TokenKey implements WrappingKey {
     return wrapped[0] === VERSION && id === this.id;
   }
 
-  forget(): void {
-    this.#keys.forget();
+  destroy(): void {
+    this.#keys.clearCache();
   }
 
   /** The key arrived wrapped. It may have been imported into the token since. */
@@ -145,7 +145,7 @@ export class TokenKey implements WrappingKey {
     if (!this.isWrapped) return false;
     try {
       await this.#keys.call(
-        (hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }),
+        (hsm) => hsm.importSealingKey({ id: this.id, wrapped: this.#wrapped }),
         ['malformed'],
       );
       return true;
@@ -161,13 +161,14 @@ export class TokenKey implements WrappingKey {
    * has marked that key as trusted.
    */
   async wrapFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
-    const own = await this.#keys.call((hsm) => hsm.wrappingKey({}));
-    const isCopy = async () => !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: own })));
-    if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {
+    const ownWrappingKey = await this.#keys.call((hsm) => hsm.wrappingKey({}));
+    const isCopy = async () =>
+      !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: ownWrappingKey })));
+    if (Buffer.compare(ownWrappingKey, tokenKey) === 0 && !(await isCopy())) {
       if (await this.ensureInToken()) return new Uint8Array();
       throw new KeysError('unavailable', 'the HSM does not have the cluster key');
     }
-    return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, forKey: tokenKey }));
+    return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, recipientKey: tokenKey }));
   }
 
   /** A key from another token is imported on first use. */
@@ -177,7 +178,7 @@ export class TokenKey implements WrappingKey {
       return await this.#keys.call(call, canImport ? [...expected, 'no-such-key'] : expected);
     } catch (error) {
       if (!canImport || (error as { code?: string }).code !== 'no-such-key') throw error;
-      await this.#keys.call((hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }));
+      await this.#keys.call((hsm) => hsm.importSealingKey({ id: this.id, wrapped: this.#wrapped }));
       return this.#keys.call(call, expected);
     }
   }

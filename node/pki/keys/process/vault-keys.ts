@@ -70,7 +70,7 @@ export class VaultKeys {
     if (!this.#offline || !/^(person|partner)\//.test(owner) || !(await this.#offline.status()).active) {
       const subject =
         owner.startsWith('person/') && (await this.#vault.get(SEPARATE_DATA_KEYS)) ? candidate : owner;
-      return { subject, dataKey: await this.secret(`data-key/${subject}`, generate) };
+      return { subject, dataKey: await this.getOrCreateSecret(`data-key/${subject}`, generate) };
     }
     const fresh = generate();
     const wrapped = await this.#withJournalKey((key) => key.wrap(candidate, fresh)).finally(() =>
@@ -105,8 +105,10 @@ export class VaultKeys {
   }
 
   async #withJournalKey<T>(use: (key: WrappingKey) => Promise<T>): Promise<T> {
-    const key = new SoftwareClusterKey(await this.secret(JOURNAL_KEY, () => randomBytes(KEY_BYTES)));
-    return use(key).finally(() => key.forget());
+    const key = new SoftwareClusterKey(
+      await this.getOrCreateSecret(JOURNAL_KEY, () => randomBytes(KEY_BYTES)),
+    );
+    return use(key).finally(() => key.destroy());
   }
 
   /** Creates the key of the offline journals if it does not exist yet, which needs a majority. */
@@ -117,7 +119,7 @@ export class VaultKeys {
   /** Stores a data key from the offline journal in the vault, under the current cluster key. */
   async replicate(subject: string): Promise<void> {
     const dataKey = await this.getDataKey(subject);
-    (await this.secret(`data-key/${subject}`, () => dataKey)).fill(0);
+    (await this.getOrCreateSecret(`data-key/${subject}`, () => dataKey)).fill(0);
     dataKey.fill(0);
   }
 
@@ -138,7 +140,7 @@ export class VaultKeys {
   }
 
   /** The series numbers of a secret (`<name>/<number>`) that have replicated to this gateway. */
-  async series(name: string): Promise<number[]> {
+  async listVersions(name: string): Promise<number[]> {
     const names = await this.#vault.names(`${name}/`);
     return names
       .map((item) => Number(item.slice(name.length + 1)))
@@ -146,7 +148,7 @@ export class VaultKeys {
   }
 
   /** Returns the cluster secret `name`, storing the result of `generate` if it does not exist yet. */
-  async secret(name: string, generate: () => Buffer): Promise<Buffer> {
+  async getOrCreateSecret(name: string, generate: () => Buffer): Promise<Buffer> {
     const found = await this.find(name);
     if (found) return found;
     const clusterKey = this.#clusterKey;
@@ -166,8 +168,8 @@ export class VaultKeys {
   }
 
   /** Returns the private key `name`, storing the result of `generate` if it does not exist yet. */
-  async privateKey(name: string, generate: () => KeyPairKeyObjectResult): Promise<KeyObject> {
-    const pkcs8 = await this.secret(name, () =>
+  async getOrCreatePrivateKey(name: string, generate: () => KeyPairKeyObjectResult): Promise<KeyObject> {
+    const pkcs8 = await this.getOrCreateSecret(name, () =>
       generate().privateKey.export({ format: 'der', type: 'pkcs8' }),
     );
     try {

@@ -28,7 +28,7 @@ import type {
 import type { CodeKeys } from '#node/pki/keys/restricted-ports.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { boxPrivateKey, newBoxKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, importBoxPrivateKey, newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
@@ -56,14 +56,14 @@ export class WebmailKeys {
   }
 
   /** The key from which webmail servers derive account names. Its holder can test whether an address has an account. */
-  nameKey(): Promise<Buffer> {
-    return this.#vaultKeys.secret('webmail-names', () => randomBytes(32));
+  getNameKey(): Promise<Buffer> {
+    return this.#vaultKeys.getOrCreateSecret('webmail-names', () => randomBytes(32));
   }
 
   async open(request: NewPassword & { address: string }): Promise<OpenedWebmailAccount> {
     const { address, eventRef } = request;
     const { privateKey, publicKey } = newBoxKey();
-    const nameKey = await this.nameKey();
+    const nameKey = await this.getNameKey();
     const name = accountName(nameKey, address);
     nameKey.fill(0);
     const subject = `partner/${addressKey(address)}`;
@@ -77,42 +77,45 @@ export class WebmailKeys {
     // Otherwise, whoever knows one account's password could have any other key locked with it.
     if (sameAs && withoutSuffix(sameAs.stream) !== withoutSuffix(stream))
       throw new KeysError('malformed', 'the accounts belong to different addresses');
-    const password = sameAs && (await this.password(sameAs.stream, sameAs.version));
+    const password = sameAs && (await this.getPassword(sameAs.stream, sameAs.version));
     const { sealed, secret } = await this.#open(stream, opened, 'key', 'pkcs8');
     // A password that was made short for one account must not lock the key of another.
     const isShort = password === undefined ? request.isShort : isShortPassword(password);
     return this.#issuePassword(sealed.subject, { ...request, isShort }, secret, password);
   }
 
-  async privateKey(stream: string, opened: number, method: SignInMethod): Promise<Buffer> {
+  async getPrivateKey(stream: string, opened: number, method: SignInMethod): Promise<Buffer> {
     const { secret } = await this.#open(stream, opened, 'key', 'pkcs8');
     const keys = deriveSignInKeys('password', secret);
     for (const [other, key] of keys) if (other !== method) key.fill(0);
     return keys.get(method) as Buffer; // The password's key derives all others.
   }
 
-  async codeKeys(stream: string, opened: number): Promise<CodeKeys> {
-    const keys = deriveSignInKeys('sms', await this.privateKey(stream, opened, 'sms'));
-    const publicKeys = [...keys].map(([method, key]) => [method, rawPublicKey(boxPrivateKey(key))]);
+  async getCodeKeys(stream: string, opened: number): Promise<CodeKeys> {
+    const keys = deriveSignInKeys('sms', await this.getPrivateKey(stream, opened, 'sms'));
+    const publicKeys = [...keys].map(([method, key]) => [
+      method,
+      exportRawPublicKey(importBoxPrivateKey(key)),
+    ]);
     for (const key of keys.values()) key.fill(0);
     return Object.fromEntries(publicKeys);
   }
 
   /** The password in event `version`. */
-  async password(stream: string, version: number): Promise<string> {
+  async getPassword(stream: string, version: number): Promise<string> {
     const { secret } = await this.#open(stream, version, 'password', 'password');
     const password = secret.toString('utf8');
     secret.fill(0);
     return password;
   }
 
-  /** Like `password`, for an operator. Requires that the reset event was just recorded, with a reason. */
+  /** Returns the password to an operator. Requires that the reset event was just recorded, with a reason. */
   async reveal(stream: string, version: number): Promise<string> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const isRecent = event && Math.abs(Date.now() - event.atMs) <= REVEAL_WINDOW_MS;
     if (!isRecent || event.kind !== PASSWORD_RESET || event.reason === '')
       throw new KeysError('malformed', 'no reason was recorded for this request');
-    return this.password(stream, version);
+    return this.getPassword(stream, version);
   }
 
   /** Generates and seals a new password, and locks the private key with it unless it is short. Zeroes `privateKey`. */

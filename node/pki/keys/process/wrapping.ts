@@ -20,14 +20,14 @@ export interface WrappingKey {
   unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null>;
   hasWrapped(name: string, wrapped: Uint8Array): boolean;
   /** Removes the key from this process's memory. */
-  forget(): void;
+  destroy(): void;
 }
 
 export class SoftwareClusterKey implements WrappingKey {
   readonly id: string;
   readonly octets: Uint8Array;
 
-  /** `octets` are zeroed by `forget`. */
+  /** `octets` are zeroed by `destroy`. */
   constructor(octets: Uint8Array) {
     this.octets = octets;
     this.id = createHash('sha256')
@@ -54,7 +54,7 @@ export class SoftwareClusterKey implements WrappingKey {
     return opened !== null;
   }
 
-  forget(): void {
+  destroy(): void {
     this.octets.fill(0);
   }
 

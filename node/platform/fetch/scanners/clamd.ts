@@ -17,7 +17,7 @@ export async function scanWithClamd(socket: Socket, { body }: ScanRequest): Prom
     yield Buffer.alloc(4);
   }
   void send(socket, request());
-  const reply = await new ResponseReader(socket).line('\0');
+  const reply = await new ResponseReader(socket).readLine('\0');
   if (reply === 'stream: OK' && isComplete) return { kind: 'clean' };
   if (reply.startsWith('INSTREAM size limit exceeded')) return { kind: 'unscannable', cause: 'too-large' };
   const name = /^stream: (.+) FOUND$/.exec(reply)?.[1];
@@ -25,9 +25,9 @@ export async function scanWithClamd(socket: Socket, { body }: ScanRequest): Prom
   throw new Error(`unexpected response: ${reply}`);
 }
 
-/** When the signatures were published, in the scanner's time zone. NaN without the official ones, which alone have a date. */
-export async function clamdSignatureTime(socket: Socket): Promise<number> {
+/** When the signatures were published, in the scanner's time zone. NaN if it has no official signatures. */
+export async function fetchClamdSignatureTime(socket: Socket): Promise<number> {
   socket.write('zVERSION\0');
-  const [, , date = ''] = (await new ResponseReader(socket).line('\0')).split('/');
+  const [, , date = ''] = (await new ResponseReader(socket).readLine('\0')).split('/');
   return Date.parse(date);
 }

@@ -21,8 +21,10 @@ export function connectToScanner(scanner: Scanner, connectTls: TlsConnector): So
 /** Resolves once everything is written or the connection has failed, which the reader then reports. */
 export async function send(socket: Socket, chunks: AsyncIterable<Uint8Array | string>): Promise<void> {
   try {
-    for await (const chunk of chunks)
-      if (await new Promise((resolve) => socket.write(chunk, resolve))) return;
+    for await (const chunk of chunks) {
+      const writeError = await new Promise((resolve) => socket.write(chunk, resolve));
+      if (writeError) return;
+    }
   } catch (error) {
     socket.destroy(error as Error);
   }
@@ -37,7 +39,7 @@ export class ResponseReader {
     this.#chunks = socket[Symbol.asyncIterator]();
   }
 
-  async line(end = '\r\n'): Promise<string> {
+  async readLine(end = '\r\n'): Promise<string> {
     while (!this.#buffered.includes(end)) {
       if (this.#buffered.length > LINE_BYTES_MAX) throw new Error('the response is too long');
       await this.#fill();
@@ -47,7 +49,7 @@ export class ResponseReader {
       .slice(0, -end.length);
   }
 
-  async *bytes(count: number): AsyncIterable<Buffer> {
+  async *readBytes(count: number): AsyncIterable<Buffer> {
     for (let remaining = count; remaining > 0; ) {
       if (this.#buffered.length === 0) await this.#fill();
       const chunk = this.#take(remaining);

@@ -18,7 +18,7 @@ export async function scanWithIcap(
 ): Promise<ScanResponse> {
   const url = new URL(server);
   const httpResponse = `HTTP/1.1 200 OK\r\nContent-Type: message/rfc822\r\nContent-Length: ${sizeBytes}\r\n\r\n`;
-  const sent = createHash('sha256');
+  const sentHash = createHash('sha256');
   let sentDigest: string | null = null;
   async function* request(): AsyncIterable<Uint8Array | string> {
     yield [
@@ -31,10 +31,10 @@ export async function scanWithIcap(
       HTTP_REQUEST + httpResponse,
     ].join('\r\n');
     for await (const chunk of body) {
-      sent.update(chunk);
+      sentHash.update(chunk);
       yield Buffer.concat([Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, Buffer.from('\r\n')]);
     }
-    sentDigest = sent.digest('hex');
+    sentDigest = sentHash.digest('hex');
     yield '0\r\n\r\n';
   }
   void send(socket, request());
@@ -56,13 +56,15 @@ export async function scanWithIcap(
   if (status >= 500) throw new Error(`the server replaced the message with an error page (${status})`);
   if (status !== 200 || !sections.includes('res-body')) return BLOCKED;
   // Without 204, a clean message is returned as it was sent.
-  return (await chunkedDigest(reader)) === sentDigest ? { kind: 'clean' } : BLOCKED;
+  return (await hashChunkedBody(reader)) === sentDigest ? { kind: 'clean' } : BLOCKED;
 }
 
 async function readHead(reader: ResponseReader): Promise<{ status: number; text: string }> {
   const lines: string[] = [];
-  for (let line = await reader.line(); line !== ''; line = await reader.line())
-    if (lines.push(line) > HEADER_LINES_MAX) throw new Error('the response is too long');
+  for (let line = await reader.readLine(); line !== ''; line = await reader.readLine()) {
+    lines.push(line);
+    if (lines.length > HEADER_LINES_MAX) throw new Error('the response is too long');
+  }
   return {
     status: Number(/^(?:ICAP|HTTP)\/1\.\d (\d{3})/.exec(lines[0] ?? '')?.[1]),
     text: lines.join('\n'),
@@ -82,13 +84,13 @@ function findThreat(head: string): string | null {
   return name === undefined || /^no threats$/i.test(name) ? null : name;
 }
 
-async function chunkedDigest(reader: ResponseReader): Promise<string> {
+async function hashChunkedBody(reader: ResponseReader): Promise<string> {
   const hash = createHash('sha256');
   for (;;) {
-    const size = Number.parseInt(await reader.line(), 16);
+    const size = Number.parseInt(await reader.readLine(), 16);
     if (size === 0) return hash.digest('hex');
     if (!(size > 0)) throw new Error('the response is malformed');
-    for await (const chunk of reader.bytes(size)) hash.update(chunk);
-    await reader.line();
+    for await (const chunk of reader.readBytes(size)) hash.update(chunk);
+    await reader.readLine();
   }
 }

@@ -13,7 +13,7 @@ export type ScanVerdict =
       readonly isUnchecked?: true;
       /** The scanner is a spam filter, which is not expected to look for viruses. */
       readonly isSpamFilter?: true;
-      /** A symbol that does not count as a finding names the EICAR test file. */
+      /** An rspamd symbol mentions the EICAR test file, although it does not count as a finding. */
       readonly namesTestFile?: true;
     }
   | { readonly kind: 'infected'; readonly virus: string }

@@ -45,7 +45,7 @@ export async function scanWithRspamd(
     Flags: 'groups',
     Pass: 'all', // Otherwise it stops at the first reason to reject, possibly before the virus check.
     ...(passwordFile && { Password: (await readFile(passwordFile, 'latin1')).trim() }),
-    ...(envelope && envelopeFields(envelope)),
+    ...(envelope && toEnvelopeHeaders(envelope)),
   };
   if (socket.errored) throw socket.errored;
   const path = `${url.pathname.replace(/\/(?:checkv2)?$/, '')}/checkv2`;
@@ -72,7 +72,7 @@ export async function scanWithRspamd(
   };
 }
 
-function symbolVerdicts(symbol: string, options: readonly string[], isVirusSymbol: boolean): ScanVerdict[] {
+function toSymbolVerdicts(symbol: string, options: readonly string[], isVirusSymbol: boolean): ScanVerdict[] {
   const texts = options.length > 0 ? options : [symbol];
   return texts
     .filter((text) => isVirusSymbol || NOT_A_VIRUS.test(text) || classifyFinding(text).kind === 'unscannable')
@@ -98,7 +98,7 @@ function toVerdict(
   const hasResult = ['antivirus', ...virusSymbols].some((name) => Object.hasOwn(groups, name));
   const verdicts = Object.entries(symbols)
     .filter(([symbol]) => hasResult || isVirusSymbol(symbol))
-    .flatMap(([symbol, { options = [] }]) => symbolVerdicts(symbol, options, isVirusSymbol(symbol)));
+    .flatMap(([symbol, { options = [] }]) => toSymbolVerdicts(symbol, options, isVirusSymbol(symbol)));
   if (hasResult && verdicts.length === 0) return UNNAMED_FINDING;
   const findVerdict = (kind: ScanVerdict['kind']) => verdicts.find((verdict) => verdict.kind === kind);
   const infected = findVerdict('infected');
@@ -119,20 +119,20 @@ function toVerdict(
   };
 }
 
-function envelopeFields({
+function toEnvelopeHeaders({
   sender,
   recipients,
   peerAddress,
   helo,
   isInside,
 }: ScanEnvelope): OutgoingHttpHeaders {
-  const ascii = (text: string): string => text.replace(/[^\x21-\x7e]/g, '_');
+  const toAscii = (text: string): string => text.replace(/[^\x21-\x7e]/g, '_');
   return {
-    From: `<${ascii(sender)}>`,
-    Rcpt: recipients.slice(0, RECIPIENTS_MAX).map(ascii),
-    Helo: ascii(helo),
+    From: `<${toAscii(sender)}>`,
+    Rcpt: recipients.slice(0, RECIPIENTS_MAX).map(toAscii),
+    Helo: toAscii(helo),
     ...(isIP(peerAddress) !== 0 && { IP: peerAddress }),
     // For an authenticated user, rspamd skips SPF, DMARC and the block lists.
-    ...(isInside && { User: ascii(sender) || 'internal' }),
+    ...(isInside && { User: toAscii(sender) || 'internal' }),
   };
 }

@@ -9,7 +9,7 @@ import { PassThrough } from 'node:stream';
 import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Scanner, scannerName } from '#node/platform/config/scan-settings.ts';
-import { clamdSignatureTime, scanWithClamd } from './clamd.ts';
+import { fetchClamdSignatureTime, scanWithClamd } from './clamd.ts';
 import { connectToScanner, type TlsConnector } from './connection.ts';
 import { toPrintable } from './findings.ts';
 import { scanWithIcap } from './icap.ts';
@@ -44,7 +44,7 @@ const PROBES = [
   ['encrypted', encryptedMessage],
   ['limits', deeplyNestedMessage],
 ] as const;
-const BLOCKS_HARMLESS = 'it does not pass a harmless message';
+const HARMLESS_MESSAGE_BLOCKED = 'it does not pass a harmless message';
 
 const partSchema = z.strictObject({
   id: z.string().max(100),
@@ -69,7 +69,7 @@ class MonitoredScanner {
   readonly #connectTls: TlsConnector;
   readonly #counts = { clean: 0, infected: 0, unscannable: 0, failed: 0 };
   readonly #weaknesses = new Set<ScannerWeakness>();
-  /** A scanner logs a finding for these, so they are repeated only rarely, or after an outage. */
+  /** When each probe last passed. Scanners log probes as findings, so they are repeated rarely. */
   readonly #passedAtMs = new Map<ScannerWeakness, number>();
   #state: ScannerStatus['state'] = 'unknown';
   /** False for rspamd until its settings or a response show that it has a virus scanner. */
@@ -128,7 +128,7 @@ class MonitoredScanner {
   async #confirmFinding(response: ScanResponse): Promise<ScanResponse> {
     if (response.kind !== 'infected' || this.#settings.type !== 'rspamd') return response;
     const { kind } = await this.#exchange(harmlessMessage());
-    return kind === 'clean' ? response : { kind: 'failed', detail: BLOCKS_HARMLESS };
+    return kind === 'clean' ? response : { kind: 'failed', detail: HARMLESS_MESSAGE_BLOCKED };
   }
 
   checkIfDue(): void {
@@ -161,7 +161,7 @@ class MonitoredScanner {
     this.#checking ??= this.#exchange(harmlessMessage()).then(async (response) => {
       if (response.kind === 'failed') this.#setProblem(response.detail);
       else if ('isUnchecked' in response && !this.#isSpamFilter) this.#setProblem('its checks time out');
-      else this.#setProblem(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
+      else this.#setProblem(response.kind === 'clean' ? '' : HARMLESS_MESSAGE_BLOCKED);
       if (this.#state === 'up') await this.#findWeaknesses();
       else this.#passedAtMs.clear();
       this.#checking = null;
@@ -171,11 +171,13 @@ class MonitoredScanner {
   }
 
   async #findWeaknesses(): Promise<void> {
-    const setWeakness = (weakness: ScannerWeakness, isPresent: boolean): unknown =>
-      isPresent ? this.#weaknesses.add(weakness) : this.#weaknesses.delete(weakness);
-    for (const [weakness, message] of PROBES) {
+    const setWeakness = (weakness: ScannerWeakness, isPresent: boolean): void => {
+      if (isPresent) this.#weaknesses.add(weakness);
+      else this.#weaknesses.delete(weakness);
+    };
+    for (const [weakness, buildProbeMessage] of PROBES) {
       if (performance.now() - (this.#passedAtMs.get(weakness) ?? -Infinity) < PROBE_INTERVAL_MS) continue;
-      const response = await this.#exchange(message());
+      const response = await this.#exchange(buildProbeMessage());
       const { kind } = response;
       if (kind === 'failed' || 'isUnchecked' in response) continue;
       if (kind === 'infected' || 'namesTestFile' in response) this.#isVirusScanner = true;
@@ -183,7 +185,7 @@ class MonitoredScanner {
       if (kind !== 'clean') this.#passedAtMs.set(weakness, performance.now());
     }
     if (this.#settings.type !== 'clamd') return;
-    const publishedMs = await this.#withConnection(clamdSignatureTime).catch(() => Number.NaN);
+    const publishedMs = await this.#withConnection(fetchClamdSignatureTime).catch(() => Number.NaN);
     setWeakness('outdated', Date.now() - publishedMs > SIGNATURE_AGE_MS_MAX);
   }
 
@@ -244,7 +246,10 @@ export function serveScanners(
       const isLast = offset + bytes.length >= sizeBytes;
       const accepted = new Promise<null>((resolve) => {
         if (isLast) body.end(bytes);
-        else body.write(bytes, (error) => error || resolve(null));
+        else
+          body.write(bytes, (error) => {
+            if (!error) resolve(null);
+          });
       });
       const result = await Promise.race([response, accepted]);
       if (result) scans.delete(id);

@@ -10,7 +10,7 @@ const EICAR = ['X5O!P%@AP[4\\PZX54(P^)7CC)7}$EICAR-', 'STANDARD-ANTIVIRUS-TEST-F
 const ENCRYPTED_ZIP =
   'UEsDBAoACQAAABssnl3uwiQwFQAAAAkAAAAFAAAAaC50eHT9t0D7m5VqVZSLlmihGz6vHdBdO1pQSwcI7sIkMBUAAAAJAAAAUEsBAh4DCgAJAAAAGyyeXe7CJDAVAAAACQAAAAUAAAAAAAAAAQAAAKSBAAAAAGgudHh0UEsFBgAAAAABAAEAMwAAAEgAAAAAAA==';
 /** ClamAV's MaxRecursion is 17 by default, and at most 100. */
-const NESTING = 110;
+const NESTING_DEPTH = 110;
 
 /** Differs each time, because scanners cache their results. */
 const uniqueText = (): Buffer => Buffer.from(`A harmless file, made at ${Date.now()}.`);
@@ -31,7 +31,7 @@ export const encryptedOfficeMessage = (): ScanRequest =>
 
 export function deeplyNestedMessage(): ScanRequest {
   let file = uniqueText();
-  for (let level = 0; level < NESTING; level += 1) file = gzipSync(file);
+  for (let level = 0; level < NESTING_DEPTH; level += 1) file = gzipSync(file);
   return buildMessage(file);
 }
 

@@ -40,14 +40,15 @@ export class ClusterKeyRing {
     return clusterEvents.length > 0;
   }
 
-  readonly ring: KeyRing = (node, position) => {
+  readonly lookUpKey: KeyRing = (node, position) => {
     const { signers } = this.gateways;
-    if (signers.length === 0) return node === this.#founder.node ? this.#key(this.#founder.publicKey) : null;
+    if (signers.length === 0)
+      return node === this.#founder.node ? this.#getKeyObject(this.#founder.publicKey) : null;
     const raw =
       position === undefined
         ? signers.findLast((span) => span.node === node)?.publicKey
         : this.gateways.signerAt(node, position);
-    return raw ? this.#key(raw) : null;
+    return raw ? this.#getKeyObject(raw) : null;
   };
 
   /** The raw keys of every gateway that has ever been a member. */
@@ -70,7 +71,7 @@ export class ClusterKeyRing {
     return stream === CLUSTER_STREAM;
   }
 
-  #key(raw: string): KeyObject {
+  #getKeyObject(raw: string): KeyObject {
     let key = this.#keys.get(raw);
     if (!key) {
       key = ed25519PublicKey(fromBase64Url(raw));

@@ -16,7 +16,9 @@ export function logAsLedger(
     append,
     async read(from, limit) {
       const events: StoredEvent[] = [];
-      if (limit > 0) for await (const event of log.read(from, from + BigInt(limit) - 1n)) events.push(event);
+      if (limit > 0) {
+        for await (const event of log.read(from, from + BigInt(limit) - 1n)) events.push(event);
+      }
       return events;
     },
   };

@@ -56,7 +56,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
     DISPLACED_MS,
     () => 'not displaced',
   );
-  assert.equal(await displaceWal(...job), 'finished-before');
+  assert.equal(await displaceWal(...job), 'already-finished');
   let found: string[] = [];
   const isClean = async (): Promise<boolean> => {
     found = await remains();

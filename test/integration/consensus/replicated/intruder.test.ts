@@ -42,7 +42,7 @@ describe('an intruder with access to the quorum', () => {
       );
       assert.equal(log.status().writable, writable);
       assert.equal((await all(log.read(1n))).length, Number(EVENTS));
-      assert.equal((await log.scrub({ unhurried: false })).damage, null);
+      assert.equal((await log.scrub({ throttled: false })).damage, null);
     }
     const { log } = cluster.gateways[1]!;
     if (!writable) await assert.rejects(log.append([draft('b')], { expect: 'any' }), { code: 'no-quorum' });

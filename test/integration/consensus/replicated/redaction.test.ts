@@ -84,7 +84,7 @@ describe('a redaction in a cluster', () => {
     assert.deepEqual(await all(log.read(1n)), await all(gatewayA.log.read(1n)));
     assert.deepEqual(await all(log.readStream(`person/${ANNA}`)), []);
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
-    assert.equal((await log.scrub({ unhurried: false })).damage, null);
+    assert.equal((await log.scrub({ throttled: false })).damage, null);
     assert.deepEqual([log.status().reason, log.status().notice], ['', '']);
   }
 
@@ -123,7 +123,7 @@ describe('a redaction in a cluster', () => {
     await db.write(eventPuts({ ...second!, payload: Buffer.from('{}'), redacted: 4n }));
     await db.close();
     gatewayB.log = await cluster.open(gatewayB);
-    assert.match((await gatewayB.log.scrub({ unhurried: false })).repaired, /event 2 is marked as redacted/);
+    assert.match((await gatewayB.log.scrub({ throttled: false })).repaired, /event 2 is marked as redacted/);
     await assertErased(gatewayB);
   });
 

@@ -74,7 +74,7 @@ describe('a damaged log in a cluster', () => {
     for (const name of ['a', 'b', 'c']) {
       assert.deepEqual(await second.log.vault.get(`data-key/${name}`), Buffer.alloc(60, name));
     }
-    assert.equal((await second.log.scrub({ unhurried: false })).damage, null);
+    assert.equal((await second.log.scrub({ throttled: false })).damage, null);
     await second.log.append([draft('thing/after')], { expect: 'any' });
     assert.deepEqual((await readdir(second.folder)).sort(), ['head', 'log', 'open']);
   };
@@ -142,7 +142,7 @@ describe('a damaged log in a cluster', () => {
     const octets = await readFile(table!);
     octets[Math.floor(octets.length / 3)]! ^= 1;
     await writeFile(table!, octets);
-    const report = await second.log.scrub({ unhurried: false });
+    const report = await second.log.scrub({ throttled: false });
     assert.equal(report.damage, null);
     assert.match(report.repaired, /rebuilt/);
     await assertHealed();

@@ -20,7 +20,7 @@ export class SimClock implements LogClock {
     return this.#now;
   }
 
-  after(delayMs: number, run: () => void): () => void {
+  schedule(delayMs: number, run: () => void): () => void {
     const timer: Timer = { at: this.#now + Math.max(0, delayMs), order: this.#order++, run };
     this.#push(timer);
     return () => {
@@ -29,7 +29,7 @@ export class SimClock implements LogClock {
   }
 
   wait(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.after(delayMs, resolve));
+    return new Promise((resolve) => this.schedule(delayMs, resolve));
   }
 
   /** Advances time until `done` or `untilMs`. Between two timers, all resolved promises run to completion. */

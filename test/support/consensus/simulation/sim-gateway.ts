@@ -79,7 +79,7 @@ export class SimGateway {
     const own = {
       nowMs: () => clock.nowMs(),
       elapsedMs: () => clock.elapsedMs(),
-      after: (delayMs: number, run: () => void) => clock.after(delayMs, () => store.alive && run()),
+      schedule: (delayMs: number, run: () => void) => clock.schedule(delayMs, () => store.alive && run()),
     };
     const signer: Signer = { node, sign: (message) => simSignature(node, message) };
     const hasValidSignature = ({ node: by, hash, signature }: StoredEvent): boolean =>

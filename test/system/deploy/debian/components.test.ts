@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { buildSbom, formatSbom, withDebianPackages } from '../../../../deploy/debian/bill-of-materials.ts';
 import { findComponents } from '../../../../deploy/debian/components.ts';
-import { checkLicences, copyrightText, readLicenceText } from '../../../../deploy/debian/licences.ts';
+import { checkLicences, readLicenceText, renderCopyright } from '../../../../deploy/debian/licences.ts';
 import {
-  neededPackages,
+  findRequiredPackages,
   packageLicence,
   packageName,
   readLockfile,
@@ -56,7 +56,7 @@ describe('the components of a package', () => {
       ],
     );
     checkLicences(parts);
-    assert.match(copyrightText(parts), /@x\/a 1\.0\.0 \(MIT\)\n\nThe text of a\./);
+    assert.match(renderCopyright(parts), /@x\/a 1\.0\.0 \(MIT\)\n\nThe text of a\./);
   });
 
   it('include the snapshot of public roots, with its source and licence', () => {
@@ -66,7 +66,7 @@ describe('the components of a package', () => {
     const { parts } = found();
     checkLicences(parts);
     assert.match(
-      copyrightText(parts),
+      renderCopyright(parts),
       /nss-certdata [\d.]+ \(MPL-2\.0\)\n\n.*certdata\.txt\n\n.*Mozilla Public/,
     );
   });
@@ -74,7 +74,7 @@ describe('the components of a package', () => {
   it('are only those that the program can reach', () => {
     const { sources } = example();
     assert.deepEqual(
-      [...neededPackages(readLockfile(sources), sources)],
+      [...findRequiredPackages(readLockfile(sources), sources)],
       ['node_modules/@x/a', 'node_modules/@x/a/node_modules/b'],
     );
   });
@@ -89,7 +89,7 @@ describe('the components of a package', () => {
 
   it("have allowed licences in the project's own lockfile", () => {
     const lockfile = readLockfile('.');
-    const parts = [...neededPackages(lockfile, '.')].map((path) => {
+    const parts = [...findRequiredPackages(lockfile, '.')].map((path) => {
       const licence = packageLicence(lockfile, path);
       return { name: packageName(path), licence, text: readLicenceText(path, licence), paths: [path] };
     });

@@ -7,7 +7,7 @@ import { after, describe, it } from 'node:test';
 import { optionName } from '#node/admin/cli/core/command.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
-import { shippedDocs } from '../../../../deploy/debian/documentation.ts';
+import { collectShippedDocs } from '../../../../deploy/debian/documentation.ts';
 import { writeProvenance } from '../../../../deploy/debian/provenance.ts';
 import { writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
@@ -46,7 +46,7 @@ describe('completion in bash', () => {
 
 describe('the manual in the package', () => {
   it('has every page and image that it links to', () => {
-    const docs = shippedDocs('.');
+    const docs = collectShippedDocs('.');
     const links = [...docs].flatMap(([path, text]) =>
       typeof text === 'string'
         ? [...text.matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)[^)\s]*\)/g)].map(([, to]) =>

@@ -9,7 +9,7 @@ import { findTablesProblem, totalTableBytes } from '#consensus/leveldb/check-tab
 import { crc32c } from '#consensus/leveldb/crc32c.ts';
 import { listLiveTables } from '#consensus/leveldb/manifest.ts';
 import { uncompressSnappy } from '#consensus/leveldb/snappy.ts';
-import { tableProblem } from '#consensus/leveldb/table.ts';
+import { findTableProblem } from '#consensus/leveldb/table.ts';
 import { removeFolder, scratchFolder } from '#test/support/consensus/scratch-log.ts';
 
 const SEED = 20_261_123;
@@ -58,10 +58,10 @@ describe('the integrity check for LevelDB files', () => {
       const step = 7; // Coprime to every structure's size.
       for (let at = 0; at < file.length; at += at > file.length - 2000 ? 1 : step * 11) {
         file[at]! ^= 1 << (at % 8);
-        assert.notEqual(tableProblem(file), '', `octet ${at} of ${file.length}`);
+        assert.notEqual(findTableProblem(file), '', `octet ${at} of ${file.length}`);
         file[at]! ^= 1 << (at % 8);
       }
-      assert.equal(tableProblem(file), '');
+      assert.equal(findTableProblem(file), '');
     }));
 
   it('reports missing files', () =>
@@ -78,7 +78,7 @@ describe('the integrity check for LevelDB files', () => {
     const footer = Buffer.from('57fb808b247547db', 'hex');
     await fc.assert(
       fc.property(octets, (noise) => {
-        assert.equal(typeof tableProblem(Buffer.concat([noise, footer])), 'string');
+        assert.equal(typeof findTableProblem(Buffer.concat([noise, footer])), 'string');
         try {
           uncompressSnappy(noise);
         } catch (error) {

@@ -18,7 +18,7 @@ describe('a pair without a witness', () => {
   let lease: bigint;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    voter = await cluster.join({ timing, ackWait: { standby: 'gateway-2' } });
+    voter = await cluster.join({ timing, waitForStandby: { standby: 'gateway-2' } });
     standby = await cluster.join({ timing, mode: 'client', ackImmediately: true });
     const client = cluster.client();
     lease = (await client.grant(60_000)).id;

@@ -79,7 +79,7 @@ const retiring = [...issuing, taken(a, 'issue'), taken(b, 'issue'), taken(c, 'is
 const done = [...retiring, taken(a, 'retire'), taken(b, 'retire'), taken(c, 'retire'), advanced('done')];
 
 function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: 'formed' }> {
-  const cluster = events.reduce(clusterDecider.evolve, clusterDecider.zero);
+  const cluster = events.reduce(clusterDecider.evolve, clusterDecider.initialState);
   assert.ok(cluster.status === 'formed');
   return cluster;
 }
@@ -161,7 +161,7 @@ describe('the CAs of a cluster', () => {
 
   it('are renewed again if another gateway was removed meanwhile', () => {
     const twice = [...left, admitted(w, 'gateway'), announced, removed(w)];
-    assert.equal(state(...twice).authoritiesAreKnown, true);
+    assert.equal(state(...twice).areCaKeysExposed, true);
     given(...twice)
       .when(announce(2))
       .records(); // The renewals run in sequence.
@@ -179,7 +179,7 @@ describe('the CAs of a cluster', () => {
       ...generation,
     });
     assert.deepEqual(authorities, { ...begun, gateway: next.gateway });
-    assert.deepEqual(renewal, { step: 'issue', other: { gateway: old.gateway }, taken: [] });
+    assert.deepEqual(renewal, { step: 'issue', otherCas: { gateway: old.gateway }, taken: [] });
   });
 });
 

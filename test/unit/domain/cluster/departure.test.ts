@@ -46,10 +46,10 @@ const begun = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2)
   return { type: 'DepartureBegun', node: nodeOf(name), aim, toPair, at };
 };
 const complete = (name: string, of = 2): ClusterCommand => {
-  return { type: 'CompleteDeparture', node: nodeOf(name), begun: of, at: 3 };
+  return { type: 'CompleteDeparture', node: nodeOf(name), startedAt: of, at: 3 };
 };
 const giveUp = (name: string, of = 2): ClusterCommand => {
-  return { type: 'GiveUpDeparture', node: nodeOf(name), begun: of, why: REASON, at: 3 };
+  return { type: 'GiveUpDeparture', node: nodeOf(name), startedAt: of, why: REASON, at: 3 };
 };
 const callOff = (name: string): ClusterCommand => {
   return { type: 'CallOffDeparture', node: nodeOf(name), at: 3 };

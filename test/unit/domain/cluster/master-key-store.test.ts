@@ -18,7 +18,7 @@ describe('trust in the token of a removed gateway', () => {
   it('must be withdrawn wherever it was granted', () => {
     const tokens = [gatewayToken('a', ['b', 'c']), gatewayToken('b', ['a']), gatewayToken('c', ['a', 'b'])];
     assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'b', 'c']), []);
-    assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'b']), [{ node: 'a', of: tokens[2] }]);
+    assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'b']), [{ node: 'a', peer: tokens[2] }]);
   });
 
   it('stays if that token now serves another gateway', () => {
@@ -37,7 +37,7 @@ describe('before the cluster key moves into tokens', () => {
     assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a', 'b']), []);
     const copy = { ...gatewayToken('b', ['a'], 'net'), token: 'pkcs11:serial=copy' };
     assert.deepEqual(findUnmetTokenPrerequisites({ tokens: [tokens[0]!, copy] }, ['a', 'b']), [
-      { node: 'a', missing: 'trust', of: 'b' },
+      { node: 'a', missing: 'trust', peer: 'b' },
     ]);
   });
 

@@ -7,7 +7,7 @@ const boss = 'boss@example.org';
 const alice = 'alice@example.org';
 const zoe = 'zoe@third.example';
 const users = {
-  isOurs: (address: string) => address.endsWith('@example.org'),
+  isInternal: (address: string) => address.endsWith('@example.org'),
   isUser: (address: string) => [alice, boss].includes(address),
 };
 const by = (from: string | null, mailFrom: string | null, more: Partial<AuthorClaim> = {}): string | null =>

@@ -12,7 +12,7 @@ import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
 const START = 1_800_000_000_000;
 
 function codes() {
-  let state = oneTimeCodeDecider.zero;
+  let state = oneTimeCodeDecider.initialState;
   /** The refusal, or the event without its prefix. */
   function run(command: OneTimeCodeCommand): string {
     const decision = oneTimeCodeDecider.decide(command, state);

@@ -66,8 +66,8 @@ function parse(rules: object[], options = {}): RuleSet {
     rules,
     ...options,
   });
-  assert.ok('book' in parsed, JSON.stringify(parsed));
-  return parsed.book;
+  assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+  return parsed.ruleSet;
 }
 
 /** Also checks that the decision replays. */

@@ -44,7 +44,7 @@ describe('a disabled rule', () => {
     const off = rule('off', { disabled: true });
     assert.equal(coverageGaps(setOf(off)).length, 3);
     const read = parseRuleSet(setOf(off, rule('all'), rule('hidden')));
-    assert.deepEqual('doubts' in read && read.doubts.map(({ path }) => path), ['rules.2.when']);
+    assert.deepEqual('warnings' in read && read.warnings.map(({ path }) => path), ['rules.2.when']);
   });
 
   it('forms no loop, accepts no recipient and sends no copy', () => {
@@ -52,7 +52,7 @@ describe('a disabled rule', () => {
     const b = 'b@example.org';
     assert.ok('problems' in parseRuleSet(setOf(redirect(a, b), redirect(b, a))));
     const ruleSet = setOf(redirect(a, b), redirect(b, a, true));
-    assert.ok('book' in parseRuleSet(ruleSet));
+    assert.ok('ruleSet' in parseRuleSet(ruleSet));
     assert.deepEqual([ruleOnlyRecipients(ruleSet), copyRecipients(ruleSet)], [[a], [b]]);
   });
 

@@ -22,7 +22,7 @@ const out = { direction: 'outgoing' };
 describe('the default rules', () => {
   it('cause no warnings', () => {
     const read = parseRuleSet(DEFAULT_RULE_SET);
-    assert.deepEqual('doubts' in read && read.doubts, []);
+    assert.deepEqual('warnings' in read && read.warnings, []);
   });
 });
 

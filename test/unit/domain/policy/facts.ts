@@ -42,8 +42,8 @@ export const partner: RecipientFacts = {
 /** `beside` holds the rule set's other keys. */
 export function compileRules(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
   const read = parseRuleSet({ version: 1, ...beside, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleSet(read.book);
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return compileRuleSet(read.ruleSet);
 }
 
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });
@@ -61,8 +61,8 @@ export function ruleProblems(rules: readonly unknown[], beside: object = {}): st
 
 export function ruleWarnings(rules: readonly unknown[], beside: object = {}): string {
   const read = parseRuleSet({ version: 1, ...beside, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return formatProblems(read.doubts);
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return formatProblems(read.warnings);
 }
 
 export const refusal = (when: unknown, beside: object = {}): string => ruleProblems([ruleFor(when)], beside);

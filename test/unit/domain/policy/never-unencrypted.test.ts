@@ -30,15 +30,15 @@ describe('a message whose rule requires encryption', () => {
         return;
       }
       const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
-      const compiled = compileRuleSet(read.book);
+      const compiled = compileRuleSet(read.ruleSet);
       const [plan] = decide(() => compiled, view);
       assert.ok(plan);
-      const rule = read.book.rules.find(({ name }) => name === plan.rule);
+      const rule = read.ruleSet.rules.find(({ name }) => name === plan.rule);
       assert.equal(rule === undefined, plan.rule === null);
       // Nothing is sent without a matching rule.
       if (!rule) assert.deepEqual(plan.copies, []);
       // The sender's client has already encrypted it, or an operator wants meeting requests to be readable.
-      const isLifted = mail.isCalendar && read.book.meetingRequests !== 'encrypted';
+      const isLifted = mail.isCalendar && read.ruleSet.meetingRequests !== 'encrypted';
       if (!rule || mail.isEncrypted || isLifted) return;
       const isCombined = plan.reasons.some(
         (step) => typeof step !== 'string' && step.code === 'step.combined',

@@ -38,7 +38,7 @@ describe('a company directory', () => {
     const cloud = { provider: 'google', admin: 'reader@example.org' };
     const google: DirectoriesEvent = { ...set, settings: directorySchema.parse({ name: 'Office', cloud }) };
     assert.deepEqual(
-      [set, started, google].map((event) => directoriesDecider.schemaOf?.(event)),
+      [set, started, google].map((event) => directoriesDecider.minSchemaVersion?.(event)),
       [1, 1, 2],
     );
     assert.equal('cloud' in settings, false);

@@ -82,7 +82,7 @@ describe('a user list', () => {
         groups: [`Group ${n % 300}`, 'All staff'],
       }),
     );
-    const decision = userListDecider.decide({ ...importing, set: many }, userListDecider.zero);
+    const decision = userListDecider.decide({ ...importing, set: many }, userListDecider.initialState);
     assert.ok(decision.kind === 'accepted' && decision.events.length > 1);
     for (const event of decision.events)
       assert.ok(encodeEvent(userListDecider, event).payload.length < 1024 * 1024);

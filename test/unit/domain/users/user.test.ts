@@ -102,7 +102,7 @@ describe('a user', () => {
     given(enrolled, removed).when({ type: 'RemovePerson', at: 9 }).recordsNothing();
     given().when({ type: 'RemovePerson', at: 9 }).refuses('not-enrolled');
     given(enrolled, removed)
-      .when({ type: 'EnrolPerson', ...alice, atFirstNeed: true, at: 10 })
+      .when({ type: 'EnrolPerson', ...alice, isOnDemand: true, at: 10 })
       .refuses('withdrawn');
     given(enrolled, removed)
       .when({ type: 'EnrolPerson', ...alice, at: 1 })
@@ -138,7 +138,7 @@ describe('a user', () => {
     const another: UserEvent = { ...linked, link: { ...link, id: '08' } };
     assert.equal(smimeOf(linked, equipped, retired, another), null, 'the address is somebody else’s now');
     given(linked, retired)
-      .when({ ...back, atFirstNeed: true })
+      .when({ ...back, isOnDemand: true })
       .refuses('withdrawn');
     given(linked, retired).when({ type: 'RemovePerson', at: 9 }).records(removed);
     given(linked, retired, removed).when(back).refuses('withdrawn');

@@ -87,12 +87,13 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
   { label: t('authorities.column.inUse'), value: (row) => row.inUse, fit: 'number' },
   { label: t('authorities.column.revoked'), value: (row) => row.list?.lines ?? null, fit: 'number' },
   dateColumn(t('authorities.column.crl'), (row) => (row.revoked ? null : (row.list?.nextUpdateMs ?? null))),
-  badgeColumn(
-    t('list.state'),
-    (row) => t(`authorities.state.${authorityState(row)}`),
-    (row) => (row.revoked ? 'bad' : authorityState(row) === 'rests' ? 'none' : 'good'),
-  ),
+  badgeColumn(t('list.state'), (row) => t(`authorities.state.${authorityState(row)}`), authorityTone),
 ];
+
+function authorityTone(row: AuthorityRow): 'bad' | 'none' | 'good' {
+  if (row.revoked) return 'bad';
+  return authorityState(row) === 'rests' ? 'none' : 'good';
+}
 
 /** A key under `authorities.state`: `away` if the private key is offline, `rests` if the CA no longer issues. */
 function authorityState({ revoked, key, issues, purpose }: AuthorityRow): string {

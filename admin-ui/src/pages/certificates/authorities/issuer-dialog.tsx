@@ -107,7 +107,11 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
   const getChoices = (setting: Setting) =>
     test.data?.choices.filter((item) => item.setting === setting) ?? [];
   const problem = test.data?.problem;
-  const secretLabel = isVendor ? 'apiKey' : isAcme ? 'macKey' : hasUser ? 'password' : 'challenge';
+  const getSecretLabel = (): string => {
+    if (isVendor) return 'apiKey';
+    if (isAcme) return 'macKey';
+    return hasUser ? 'password' : 'challenge';
+  };
   return (
     <ReasonDialog
       title={t('issuers.connect')}
@@ -160,7 +164,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       )}
       {(user !== null || settings.length > 0) && (
         <PasswordInput
-          label={t(`issuers.field.${secretLabel}`)}
+          label={t(`issuers.field.${getSecretLabel()}`)}
           description={row ? t('issuers.keepsSecret') : undefined}
           {...form.field('password')}
           autoComplete="new-password"

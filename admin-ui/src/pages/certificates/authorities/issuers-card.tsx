@@ -169,6 +169,7 @@ function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
   if (outcome.why !== '') {
     return <Notice tone="bad">{t(`issuers.outcome.${outcome.kind}`, { why: outcome.why })}</Notice>;
   }
+  // `askAtMs` is the time at which the gateway next polls the CA.
   const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs) : '';
   return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
 }

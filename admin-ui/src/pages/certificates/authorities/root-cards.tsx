@@ -24,7 +24,7 @@ type KeyAction = 'save' | 'remove' | 'lend';
 /** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
 export function RootKeyCard({ keyLocation }: { keyLocation: 'here' | 'away' }) {
   const { t } = useTranslation();
-  const isKeyOnline = keyLocation === 'here';
+  const isKeyOnline = keyLocation === 'here'; // The API reports an offline key as `away`.
   const redirectForApproval = useApprovalRedirect();
   const [action, setAction] = useState<KeyAction | null>(null);
   const form = useForm({ password: '' });

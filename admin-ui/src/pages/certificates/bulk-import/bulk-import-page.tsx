@@ -256,7 +256,7 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
       {openEntry && (
         <SidePanel title={openEntry.name} onClose={() => setOpenEntry(null)}>
           <Caption long>{openEntry.file}</Caption>
-          {openEntry.about && <EntryDetails about={openEntry.about} />}
+          {openEntry.about && <EntryDetails details={openEntry.about} />}
           <LongText>{noteText(openEntry, t)}</LongText>
         </SidePanel>
       )}

@@ -24,7 +24,7 @@ import { OtherPendingNotices } from '../trust-notices.tsx';
 import { UndecidedCard } from '../trusted/undecided-card.tsx';
 import { useMayChange } from '../use-may-change.ts';
 
-// In a `Conflict`, `came` is the newly received key.
+// A `Conflict` pairs the key in use (`inUse`) with the newly received one (`came`).
 interface PendingDecision {
   readonly conflict: Conflict;
   readonly decision: Decision;

@@ -22,6 +22,7 @@ import { ImportDialog } from '../import-dialog.tsx';
 import { RemedyButton } from './remedy-button.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
+// The API calls expiring items `endings`, their owner `whose` and their kind `what`.
 const OWNERS = INPUTS.certificates.endings.whose;
 
 export function ExpiringPage() {

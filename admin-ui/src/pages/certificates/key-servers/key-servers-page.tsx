@@ -99,7 +99,7 @@ function FindCard() {
         onClose={() => setImportTarget(null)}
         onConfirm={importKey}
       >
-        {importTarget?.key.entry.about && <EntryDetails about={importTarget.key.entry.about} />}
+        {importTarget?.key.entry.about && <EntryDetails details={importTarget.key.entry.about} />}
       </ReasonDialog>
     </Card>
   );
@@ -121,7 +121,7 @@ function Findings({ findings, onImport }: { findings: SourceFindings; onImport(k
               <LongText>
                 {t(`imported.${key.entry.what}`)}: {key.entry.name}
               </LongText>
-              {key.entry.about && <EntryDetails about={key.entry.about} />}
+              {key.entry.about && <EntryDetails details={key.entry.about} />}
               {key.entry.note !== '' && <Caption>{noteText(key.entry, t)}</Caption>}
             </div>
             {key.entry.outcome === 'new' && can('certificates.import') ? (

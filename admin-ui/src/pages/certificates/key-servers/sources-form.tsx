@@ -58,7 +58,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             onClick={() =>
               setEditing({
                 index: sources.length,
-                source: newSource(kind, t(`keyServers.kind.${kind}.name`)),
+                source: createSource(kind, t(`keyServers.kind.${kind}.name`)),
               })
             }
           >
@@ -190,7 +190,8 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
 
 const SOURCE_KINDS = ['wkd', 'ldap', 'dane', 'vks', 'hkp'] as const;
 
-function newSource(kind: KeySource['kind'], name: string): KeySource {
+/** `vouches` means that keys from this source are trusted without further validation. */
+function createSource(kind: KeySource['kind'], name: string): KeySource {
   const common = { name, addresses: [], vouches: false };
   switch (kind) {
     // The partner's own domain is authoritative for its keys.

@@ -29,7 +29,7 @@ const BY_RULES = 'rules';
 const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
 const HEADER_MODES = [BY_RULES, 'hidden'] as const;
 
-export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capabilities }) {
+export function CapabilitiesCard({ capabilities }: { capabilities: Capabilities }) {
   const { t } = useTranslation();
   const can = useCan();
   const renderItem = (label: string, value: string) => (

@@ -63,12 +63,12 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
   );
 }
 
-type Format = CertificateDetail['exports'][number];
+type ExportFormat = CertificateDetail['exports'][number];
 type PrivateFormat = 'p12' | 'openpgp-secret';
-type PublicFormat = Exclude<Format, PrivateFormat | 'openpgp-revocation'>;
-const isPrivate = (format: Format): format is PrivateFormat =>
+type PublicFormat = Exclude<ExportFormat, PrivateFormat | 'openpgp-revocation'>;
+const isPrivate = (format: ExportFormat): format is PrivateFormat =>
   format === 'p12' || format === 'openpgp-secret';
-const isPublic = (format: Format): format is PublicFormat =>
+const isPublic = (format: ExportFormat): format is PublicFormat =>
   !isPrivate(format) && format !== 'openpgp-revocation';
 
 interface ExportMenuProps {

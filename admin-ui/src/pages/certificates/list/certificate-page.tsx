@@ -71,7 +71,7 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
         </Group>
       )}
       {certificate.abilities.map((capabilities) => (
-        <CapabilitiesCard key={capabilities.address} abilities={capabilities} />
+        <CapabilitiesCard key={capabilities.address} capabilities={capabilities} />
       ))}
       {certificate.kind !== 'authority' && <ScopeCard certificate={certificate} />}
       {certificate.chain.length > 1 && <Chain certificate={certificate} />}

@@ -19,11 +19,11 @@ import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { useMayChange } from '../use-may-change.ts';
 
-type Tags = CertificateDetail['reach']['tags'][number];
+type TagSetting = CertificateDetail['reach']['tags'][number];
 
 const SEPARATORS = INPUTS.certificates.chooseTagMark.mark;
 
-type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
+type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & TagSetting);
 
 export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();

@@ -150,6 +150,7 @@ function RecoverableKeys({ address }: { address: string }) {
   );
 }
 
+/** `reach` is the key's scope: a whole domain, or an address that it was assigned to. */
 function formatNotes({ reach, alsoFor }: RecoverableKey, t: TFunction): string {
   const notes = [
     reach === 'domain' && t('recovery.ofDomain'),

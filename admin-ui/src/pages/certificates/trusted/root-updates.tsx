@@ -21,6 +21,8 @@ import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.ts
 import { useAction } from '#ui/components/use-action.ts';
 import { shortName } from '../certificate-text.ts';
 
+const ID_CHARS_SHOWN = 22; // The `smime/` prefix and 16 digits of the fingerprint.
+
 const TONES = { added: 'good', pending: 'warn', removed: 'bad', 'distrust-date': 'warn' } as const;
 
 function Changes({ changes }: Pick<RootListUpdate, 'changes'>) {
@@ -33,7 +35,7 @@ function Changes({ changes }: Pick<RootListUpdate, 'changes'>) {
           <div style={{ minWidth: 0 }}>
             <LongText>{shortName(subject)}</LongText>
             <Caption long>
-              {id.slice(0, 22)}
+              {id.slice(0, ID_CHARS_SHOWN)}
               {distrustAfterMs !== null &&
                 ` · ${t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}`}
             </Caption>

@@ -20,7 +20,7 @@ const DEFAULT_SETTINGS: CloudSettings = {
   kind: 'exchange-online',
   domains: [],
   tenantId: null,
-  wayOut: 'internet',
+  wayOut: 'internet', // The outbound route: direct, or through the tenant.
   host: '',
   relayHost: '',
   port: 25,
@@ -29,7 +29,7 @@ const DEFAULT_SETTINGS: CloudSettings = {
   setup: {
     mx: 'gateway',
     gatewayHost: null,
-    meetingsPass: false,
+    meetingsPass: false, // Whether meeting requests bypass the gateway.
     noTnef: false,
     onlyFromGateway: false,
   },

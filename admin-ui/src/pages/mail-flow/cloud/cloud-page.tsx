@@ -25,6 +25,7 @@ export function CloudPage() {
   const addButton = can('cloud.add') && (
     <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>
   );
+  const stateTone = ({ returns: hasReturnRoute }: CloudServerRow) => (hasReturnRoute ? 'good' : 'calm');
   const stateLabel = ({ returns: hasReturnRoute }: CloudServerRow): string =>
     t(hasReturnRoute ? 'cloud.inUse' : 'cloud.beingSetUp');
   return (
@@ -59,9 +60,7 @@ export function CloudPage() {
               {
                 label: t('list.state'),
                 value: stateLabel,
-                render: (row) => (
-                  <StatusBadge tone={row.returns ? 'good' : 'calm'}>{stateLabel(row)}</StatusBadge>
-                ),
+                render: (row) => <StatusBadge tone={stateTone(row)}>{stateLabel(row)}</StatusBadge>,
               },
             ]}
             empty={<EmptyList icon={IconCloud} topic="cloud.none" action={addButton} />}

@@ -148,7 +148,7 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
         <Group key={secretUse} justify="space-between" gap="xs">
           <Stack gap={4}>
             <BodyText>{t(`cloud.words.${secretUse}`)}</BodyText>
-            {secrets.data && <RevealedSecret password={secrets.data[secretUse]} />}
+            {secrets.data && <RevealedSecret secret={secrets.data[secretUse]} />}
           </Stack>
           <RowButton onClick={() => setSelectedUse(secretUse)}>
             {t(usesWithOldSecret.includes(secretUse) ? 'cloud.words.drop' : 'cloud.words.change')}

@@ -94,7 +94,12 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
       )}
       {can('cloud.setCertificate') && (
         <Group gap="sm">
-          <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && upload.mutate(file)}>
+          <FileButton
+            accept=".pem,.crt,.txt"
+            onChange={(file) => {
+              if (file) upload.mutate(file);
+            }}
+          >
             {(props) => (
               <Button {...props} variant={certificate ? 'default' : 'filled'} loading={upload.isPending}>
                 {t(certificate ? 'cloud.certificate.replace' : 'cloud.certificate.choose')}

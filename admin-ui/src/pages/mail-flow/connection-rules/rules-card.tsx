@@ -46,7 +46,7 @@ async function saveRules(
   version: number,
   t: TFunction,
 ): Promise<void> {
-  // `door` is the API's name for the connection rules (legacy name).
+  // `door` is the API's name for the connection rules. `anyway` saves in spite of warnings (legacy name).
   const result = await api.door.setRules // legacy name
     .mutate({ source: JSON.stringify(rows), version, anyway: isConfirmed, reason })
     .finally(() => invalidate(trpc.door.state)); // legacy name
@@ -82,7 +82,7 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
     isOrdered: true,
     findPosition: findInsertPosition,
     getLabel: ({ name }) => name,
-    problems(rule, others, _texts, previous) {
+    validate(rule, others, _texts, previous) {
       const duplicate = !previous && others.find((other) => shadows(other, rule) && shadows(rule, other));
       return {
         name: others.some(({ name }) => name === rule.name) && t('record.problem.nameTaken'),

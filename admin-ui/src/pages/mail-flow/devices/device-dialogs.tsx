@@ -74,7 +74,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
       <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
         <Stack>
           <BodyText>{t('devices.passwordText', { name })}</BodyText>
-          <RevealedSecret password={password} />
+          <RevealedSecret secret={password} />
           <Group justify="flex-end">
             <Button onClick={onClose}>{t('close')}</Button>
           </Group>

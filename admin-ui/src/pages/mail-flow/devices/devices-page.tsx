@@ -59,9 +59,11 @@ export function DevicesPage() {
     <>
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={addButton} />
       <QueryResult query={query}>
-        {(
-          { devices, door: listener, refused: rejected }, // legacy name
-        ) => (
+        {({
+          devices,
+          door: listener, // legacy name
+          refused: rejected,
+        }) => (
           <>
             {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <DataTable
@@ -88,6 +90,7 @@ export function DevicesPage() {
   );
 }
 
+/** `door` is the API's name for the submission listener (legacy name). */
 const formatPorts = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =>
   [...(port === null ? [] : [`${port} (STARTTLS)`]), ...(tlsPort === null ? [] : [`${tlsPort} (TLS)`])].join(
     ', ',
@@ -135,8 +138,10 @@ const describeSettings = ({ settings }: DeviceRow, t: TFunction): string[] => [
 const TONES = { off: 'calm', on: 'good', noProof: 'warn' } as const;
 
 function deviceColumns(t: TFunction): Column<DeviceRow>[] {
-  const deviceState = (row: DeviceRow) =>
-    !row.isOn ? 'off' : describeCredentials(row, t).length > 0 ? 'on' : 'noProof';
+  const deviceState = (row: DeviceRow): keyof typeof TONES => {
+    if (!row.isOn) return 'off';
+    return describeCredentials(row, t).length > 0 ? 'on' : 'noProof';
+  };
   return [
     { label: t('list.name'), value: ({ name }) => name },
     {

@@ -175,6 +175,7 @@ function DkimKeysItem({ keys, domain, onAction }: DkimKeysItemProps) {
   const { name, status, records, recordsUntilMs } = keys;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
   const recordState = (record: string) => dnsCheck.data?.find((result) => result.name === record)?.found;
+  // `ours` means that DNS has the record for this key.
   const isMissing = dnsCheck.data?.some((result) => result.found !== 'ours') ?? false;
   const actionHandler = (action: DkimAction['action']) => () => onAction({ action, domain, name });
   return (

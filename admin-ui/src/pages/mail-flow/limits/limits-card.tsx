@@ -4,7 +4,13 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatBytes, formatDuration, formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import { type ConfigRecord, changedFields, type Field, fieldId, valueAt } from '#ui/components/record.ts';
+import {
+  type ConfigRecord,
+  changedFields,
+  type Field,
+  fieldId,
+  getValueAtPath,
+} from '#ui/components/record.ts';
 import { RecordDialog } from '#ui/components/record-dialog.tsx';
 import { Table } from '#ui/components/table.tsx';
 
@@ -27,10 +33,11 @@ export function LimitsCard({ title, fields, record, note, canEdit, getSource, on
   const editable = fields.filter(canEdit);
 
   function formatValue(field: Field): string {
-    const value = valueAt(record, field.path) ?? field.fallback;
+    const value = getValueAtPath(record, field.path) ?? field.fallback;
     if (field.kind === 'choice') return t(`limits.choice.${fieldId(field)}.${value}`);
     if (field.kind === 'switch') return t(value ? 'settings.on' : 'settings.off');
     if (field.kind === 'lines') return [value].flat().join(', ');
+    // Durations are stored in milliseconds, and `formatDuration` takes microseconds.
     const format = (amount: number): string => {
       if (field.unit === 'megabytes') return formatBytes(amount);
       return field.unit ? formatDuration(amount * 1000) : formatNumber(amount);

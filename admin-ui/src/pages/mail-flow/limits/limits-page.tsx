@@ -111,7 +111,7 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
     blank: {},
     canEdit: form.canEdit(PROVIDERS_SETTING),
     getLabel: ({ mx }) => mx.join(', '),
-    notes: () => <SaveNote state={state} names={[PROVIDERS_SETTING]} />,
+    renderNotes: () => <SaveNote state={state} names={[PROVIDERS_SETTING]} />,
     save: ({ rows, reason }) => form.save({ [PROVIDERS_SETTING]: rows }, reason),
   };
   return (

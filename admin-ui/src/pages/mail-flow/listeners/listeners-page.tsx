@@ -84,7 +84,7 @@ function Listeners({ state }: { state: SettingsState }) {
     blank: { zone: 'outside', address: '0.0.0.0' },
     canEdit: form.canEdit(LISTENERS_SETTING),
     getLabel: ({ name }) => name,
-    problems(row, others) {
+    validate(row, others) {
       const address = bindAddress(row);
       const isLocal = /^(?:127\.|::1$|localhost$)/.test(address);
       const acceptsAnyClient =
@@ -100,7 +100,7 @@ function Listeners({ state }: { state: SettingsState }) {
         peers: row.zone === 'inside' && !isLocal && acceptsAnyClient && t('listeners.openRelay'),
       };
     },
-    notes: () => <SaveNote state={state} names={[LISTENERS_SETTING]} />,
+    renderNotes: () => <SaveNote state={state} names={[LISTENERS_SETTING]} />,
     save: ({ rows, reason }) => form.save({ [LISTENERS_SETTING]: rows }, reason),
   };
   const zoneLabel = ({ zone }: Listener): string => t(`listeners.choice.zone.${zone}`);
@@ -167,7 +167,7 @@ function SubmissionCard({ state }: { state: SettingsState }) {
           title={t('submission.title')}
           fields={SUBMISSION_FIELDS}
           record={record ?? {}}
-          problems={(_, texts) => ({ port: texts.port === texts.tlsPort && t('submission.ports') })}
+          validate={(_, texts) => ({ port: texts.port === texts.tlsPort && t('submission.ports') })}
           errorPathPrefix={() => SUBMISSION_SETTING}
           onSave={(edited, reason) => editing.save({ [SUBMISSION_SETTING]: edited }, reason)}
           onClose={() => setEditing(null)}

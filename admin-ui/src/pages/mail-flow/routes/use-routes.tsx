@@ -9,7 +9,7 @@ import { StatusBadge } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { SaveNote, settingValue, useSettingsForm } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
-import { hostAndPort } from './host-and-port.ts';
+import { formatHostAndPort } from './host-and-port.ts';
 import {
   findRoutePosition,
   isSmartHost,
@@ -42,7 +42,7 @@ const FIELDS: readonly Field[] = [
 ];
 
 export const formatRouteServer = (t: TFunction, route: Route): string =>
-  route.host === RECIPIENT_MX ? t('routes.recipientMx') : hostAndPort(route);
+  route.host === RECIPIENT_MX ? t('routes.recipientMx') : formatHostAndPort(route);
 
 export const formatRouteTls = (t: TFunction, { tls = 'opportunistic', tlsMethod }: Route): string => {
   const level = t(`routes.choice.tls.${tls}`);
@@ -92,7 +92,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
     isOrdered: true,
     getLabel: (route) => (isSmartHost(route) ? t('routes.allOthers') : (route.name ?? route.domain ?? '')),
     findPosition: findRoutePosition,
-    problems(route, others, { password }, previous) {
+    validate(route, others, { password }, previous) {
       const hasPassword = [...(previous ? [previous] : []), ...credentials].some((existing) =>
         hasSameTarget(existing, route),
       );
@@ -109,7 +109,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
           t(previous?.user ? 'routes.passwordAgain' : 'record.problem.required'),
       };
     },
-    notes: (route) => (
+    renderNotes: (route) => (
       <>
         {route?.user && route.tls === 'none' && <Notice tone="warn">{t('routes.plainPassword')}</Notice>}
         <SaveNote state={state} names={[ROUTES_SETTING]} />

@@ -71,12 +71,12 @@ function ScannerSettings({ state }: { state: SettingsState }) {
     canEdit: form.canEdit(SCANNERS_SETTING),
     isOrdered: true,
     getLabel: (row) => `${row.type} ${formatServer(row)}`,
-    problems: (row, others) => ({
+    validate: (row, others) => ({
       server: SERVER_SYNTAX[row.type].test(row.server ?? '')
         ? others.some((other) => list.getLabel(other) === list.getLabel(row)) && t('scanners.listedTwice')
         : t(`scanners.expected.${row.type}`),
     }),
-    notes: (row) => (
+    renderNotes: (row) => (
       <>
         {row?.server && <Notice tone="warn">{t('scanners.plaintext')}</Notice>}
         <SaveNote state={state} names={[SCANNERS_SETTING]} />

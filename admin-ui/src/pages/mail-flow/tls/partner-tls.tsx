@@ -37,7 +37,7 @@ export function PartnerTls({ state }: { state: SettingsState }) {
     fields: FIELDS,
     blank: { host: RECIPIENT_MX, tls: 'verified' },
     isOrdered: false,
-    notes(route) {
+    renderNotes(route) {
       const bypassed = route?.domain && findOverlappingRoute(route, routes.rows);
       return (
         <>
@@ -46,7 +46,7 @@ export function PartnerTls({ state }: { state: SettingsState }) {
               {t('routes.partner.bypasses', { server: formatRouteServer(t, bypassed) })}
             </Notice>
           )}
-          {routes.notes?.(route)}
+          {routes.renderNotes?.(route)}
         </>
       );
     },

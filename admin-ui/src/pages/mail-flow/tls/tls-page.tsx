@@ -189,6 +189,11 @@ function CheckCard() {
   );
 }
 
+function dnssecState(isSigned: boolean | null): 'off' | 'signed' | 'unsigned' {
+  if (isSigned === null) return 'off';
+  return isSigned ? 'signed' : 'unsigned';
+}
+
 export function CheckResult({ result }: { result: TlsCheck }) {
   const { t } = useTranslation();
   const { domain, safety: securityLevel, problem, route, hosts, mtaSts, isSigned, reports, method } = result;
@@ -216,7 +221,7 @@ export function CheckResult({ result }: { result: TlsCheck }) {
       ))}
       {route === null && (
         <Hint long>
-          {t(`tlsOut.dane.${isSigned === null ? 'off' : isSigned ? 'signed' : 'unsigned'}`)}{' '}
+          {t(`tlsOut.dane.${dnssecState(isSigned)}`)}{' '}
           {mtaSts
             ? t('tlsOut.mtaSts', { mode: mtaSts.mode, mx: mtaSts.mx.join(', ') })
             : t('tlsOut.noMtaSts')}{' '}

@@ -19,8 +19,10 @@ type ActionName = 'removeFactor' | 'bind';
 type AccountChange = { action: ActionName; account: Account };
 
 const hasFactor = (account: Account): boolean => account.appSinceMs !== null || account.passkeys.length > 0;
-const signInMethod = (account: Account) =>
-  account.subject !== null ? 'provider' : hasFactor(account) ? 'factor' : 'password';
+function getSignInMethod(account: Account) {
+  if (account.subject !== null) return 'provider';
+  return hasFactor(account) ? 'factor' : 'password';
+}
 
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
@@ -56,8 +58,8 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
           { label: t('sessions.operator'), value: (row) => row.id },
           badgeColumn(
             t('sessions.by'),
-            (row) => t(`accounts.way.${signInMethod(row)}`),
-            (row) => (signInMethod(row) === 'password' ? 'warn' : 'calm'),
+            (row) => t(`accounts.way.${getSignInMethod(row)}`),
+            (row) => (getSignInMethod(row) === 'password' ? 'warn' : 'calm'),
           ),
           { label: t('list.details'), value: formatDetails },
         ]}

@@ -88,20 +88,20 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
     description: t(`provider.help.${name}`),
     ...form.field(name),
   });
-  const pages = splitWords(values.pages);
+  const adminUrls = splitWords(values.pages);
   const save = async (reason: string): Promise<void> => {
     const mappings = values.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
     await api.signIn.setProvider.mutate({
       ...values,
       secret: values.secret || undefined,
-      pages,
+      pages: adminUrls,
       roles: mappings,
       acr: splitWords(values.acr),
       amr: splitWords(values.amr),
       reason,
     });
   };
-  const redirectUris = pages.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
+  const redirectUris = adminUrls.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
   return (
     <ReasonDialog
       title={t('provider.title')}

@@ -180,7 +180,7 @@ function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state
         <Stack>
           <Notice tone="warn">{t('breakGlass.shown', { id: created?.id })}</Notice>
           <RevokedTokens ids={created?.revokedTokens ?? []} />
-          <RevealedSecret password={created?.password ?? ''} />
+          <RevealedSecret secret={created?.password ?? ''} />
           <Button onClick={() => setCreated(null)}>{t('factors.kept')}</Button>
         </Stack>
       </Dialog>

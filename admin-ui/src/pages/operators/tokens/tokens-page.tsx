@@ -121,7 +121,8 @@ export function TokensPage() {
 function TokenState({ row: { state, untilMs } }: { row: TokenRow }) {
   const { t } = useTranslation();
   if (state === 'valid' && expiresSoon(untilMs)) return <ExpiryBadge atMs={untilMs} />;
-  const tone = state === 'valid' ? 'good' : state === 'suspended' ? 'warn' : 'none';
+  const inactiveTone = state === 'suspended' ? 'warn' : 'none';
+  const tone = state === 'valid' ? 'good' : inactiveTone;
   return <StatusBadge tone={tone}>{t(`tokens.state.${state}`)}</StatusBadge>;
 }
 
@@ -162,7 +163,7 @@ function CreateTokenDialog({ onClose }: { onClose(): void }) {
           <Notice tone="calm" title={t('tokens.onceTitle', { id })}>
             {t('tokens.onceText')}
           </Notice>
-          <RevealedSecret password={token} />
+          <RevealedSecret secret={token} />
           <Button onClick={onClose}>{t('close')}</Button>
         </Stack>
       )}
@@ -208,7 +209,7 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
       />
       <OrganisationSelect
         label={t('organisation.sees')}
-        none={t('organisation.seesAll')}
+        emptyLabel={t('organisation.seesAll')}
         {...form.field('organisation')}
       />
     </>

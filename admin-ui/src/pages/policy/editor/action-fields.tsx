@@ -203,13 +203,13 @@ function ScanFields({ action, onChange }: ActionProps<'scan'>) {
   );
 }
 
-/** Keeps a custom order from the source among the choices. */
+/** The predefined orders, plus the current one if it was written by hand in the YAML. */
 const methodOrderOptions = (current: readonly Method[]): readonly (readonly Method[])[] =>
   METHOD_ORDERS.some((methods) => methods.join() === current.join())
     ? METHOD_ORDERS
     : [...METHOD_ORDERS, current];
 
-const hasSignIn = (methods: readonly Method[]): boolean =>
+const requiresSignIn = (methods: readonly Method[]): boolean =>
   methods.includes('pdf') || methods.includes('webmail');
 
 function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
@@ -225,7 +225,7 @@ function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
         value={action.methods.join()}
         onChange={(choice) => {
           const changed = { ...action, methods: choice.split(',') as Method[] };
-          onChange(hasSignIn(changed.methods) ? changed : withOptional(changed, 'signIn', ''));
+          onChange(requiresSignIn(changed.methods) ? changed : withOptional(changed, 'signIn', ''));
         }}
         data={methodOrderOptions(action.methods).map(toOption)}
       />
@@ -258,7 +258,7 @@ function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
           onChange={(days) => onChange(withOptional(action, 'expiresAfterDays', days))}
         />
       )}
-      {hasSignIn(action.methods) && (
+      {requiresSignIn(action.methods) && (
         <SignInField
           value={action.signIn ?? ''}
           onChange={(signIn) => onChange(withOptional(action, 'signIn', signIn))}

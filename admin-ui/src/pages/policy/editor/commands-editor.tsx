@@ -24,7 +24,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
   const { field } = useConditionKinds().command;
   const builtIn: readonly string[] = field.type === 'command' ? field.own : [];
   const isValid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
-  const added = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
+  const customCommands = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
     if (!isValid) return;
     onChange({ ...commands, [word]: word });
@@ -48,7 +48,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
           <Hint>{t(`commands.own.${name}`)}</Hint>
         </CommandRow>
       ))}
-      {added.map(([name, current]) => (
+      {customCommands.map(([name, current]) => (
         <CommandRow
           key={name}
           name={name}

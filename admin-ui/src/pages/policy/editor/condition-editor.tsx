@@ -8,7 +8,7 @@ import { IconButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import {
-  type Group as ConditionGroup,
+  type ConditionGroup,
   type ConditionKind,
   conditionText,
   conditionValue,

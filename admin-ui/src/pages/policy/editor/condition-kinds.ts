@@ -10,8 +10,8 @@ import type { Condition } from '#ui/api/types.ts';
 
 type KeysOfUnion<T> = T extends unknown ? keyof T : never;
 export type ConditionKind = KeysOfUnion<Condition>;
-export type Group = 'all' | 'any' | 'not';
-export type SingleKind = Exclude<ConditionKind, Group>;
+export type ConditionGroup = 'all' | 'any' | 'not';
+export type SingleKind = Exclude<ConditionKind, ConditionGroup>;
 export type ConditionKinds = Awaited<ReturnType<typeof api.policy.conditions.query>>;
 export type ConditionField = ConditionKinds[SingleKind]['field'];
 
@@ -43,7 +43,7 @@ export function useConditionKinds(): ConditionKinds {
 export const conditionText = (t: TFunction, key: string, params: Record<string, unknown> = {}): string =>
   t(key, { ns: NAMESPACE, ...params });
 
-export const isGroup = (kind: ConditionKind): kind is Group => ['all', 'any', 'not'].includes(kind);
+export const isGroup = (kind: ConditionKind): kind is ConditionGroup => ['all', 'any', 'not'].includes(kind);
 
 export function getConditionKind(condition: Condition): ConditionKind {
   const [kind] = Object.keys(condition);

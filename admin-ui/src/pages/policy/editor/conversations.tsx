@@ -13,7 +13,7 @@ import { uniqueName } from './rule-templates.ts';
 import { withOptional } from './shared-fields.tsx';
 import type { Draft } from './use-draft.ts';
 
-/** Without `draft`, it only warns. */
+/** Warns that the rule is missing and, given a `draft`, offers to add it. */
 export function MissingConversationRule({ draft }: { draft: Draft | null }) {
   const { t } = useTranslation();
   const add = useAction(async (): Promise<void> => {

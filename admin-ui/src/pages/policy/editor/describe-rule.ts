@@ -18,11 +18,11 @@ import { type Time, weekdayName } from './time-value.tsx';
 
 export interface Chip {
   readonly label: string;
-  /** Empty if the label says it all. */
+  /** Empty for a condition or action without parameters. */
   readonly value: string;
 }
 
-export const chipsText = (chips: readonly Chip[]): string =>
+export const formatChips = (chips: readonly Chip[]): string =>
   chips.map(({ label, value }) => (value === '' ? label : `${label}: ${value}`)).join(' · ');
 
 /** One chip for each condition that must hold. */
@@ -37,27 +37,27 @@ export function conditionChips(condition: Condition, kinds: ConditionKinds, t: T
     if ('any' in part)
       return { label: t('condition.any'), value: part.any.map(describeNested).join('; ') || '–' };
     const kind = getConditionKind(part) as SingleKind;
-    return singleChip(kind, kinds[kind].field, conditionValue(part), t);
+    return toChip(kind, kinds[kind].field, conditionValue(part), t);
   });
 }
 
 export const describeCondition = (condition: Condition, kinds: ConditionKinds, t: TFunction): string =>
-  chipsText(conditionChips(condition, kinds, t));
+  formatChips(conditionChips(condition, kinds, t));
 
 const MEGABYTE = 1024 ** 2;
 
 const joinValues = (values: unknown): string => [values].flat().join(', ');
 
-function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): Chip {
-  const phrase = (name: string, params = {}): string => conditionText(t, `${kind}.${name}`, params);
-  const label = phrase('name');
+function toChip(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): Chip {
+  const translate = (name: string, params = {}): string => conditionText(t, `${kind}.${name}`, params);
+  const label = translate('name');
   switch (field.type) {
     case 'nothing':
       return { label, value: '' };
     case 'yesno':
       return { label, value: t(operand === true ? 'dryRun.seen.yes' : 'dryRun.seen.no') };
     case 'choice':
-      return { label, value: phrase(`labels.${operand}`) };
+      return { label, value: translate(`labels.${operand}`) };
     case 'texts':
     case 'patterns':
     case 'command':
@@ -68,24 +68,24 @@ function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t
       return { label, value: `${megabytes} MB` };
     }
     case 'time':
-      return { label, value: describeTime(operand as Time, field.weekdays, phrase) };
+      return { label, value: describeTime(operand as Time, field.weekdays, translate) };
     case 'attachment':
-      return { label, value: describeAttachment(operand as Attachment, phrase, t) };
+      return { label, value: describeAttachment(operand as Attachment, translate, t) };
     case 'content':
       return { label, value: describeContent(operand as Content, t) };
     case 'header': {
       const { name, matches } = operand as { name: string; matches?: string };
-      return { label: `${label} ${name}`, value: matches ?? phrase('isThere') };
+      return { label: `${label} ${name}`, value: matches ?? translate('isThere') };
     }
     case 'group': {
       const { of, is } = operand as GroupCondition;
-      return { label: phrase(`of.${of}`), value: joinValues(is) };
+      return { label: translate(`of.${of}`), value: joinValues(is) };
     }
     case 'attribute': {
       const { of, name, matches } = operand as AttributeCondition;
       const isDepartment = name.toLowerCase() === 'department';
       return {
-        label: phrase(`of.${of}`, { name: isDepartment ? phrase('department') : name }),
+        label: translate(`of.${of}`, { name: isDepartment ? translate('department') : name }),
         value: joinValues(matches),
       };
     }
@@ -95,14 +95,14 @@ function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t
 function describeTime(
   { weekdays = [], hours, days, from, until, zone }: Time,
   allWeekdays: readonly string[],
-  phrase: (name: string, params?: object) => string,
+  translate: (name: string, params?: object) => string,
 ): string {
   const names = weekdays.map((day) => weekdayName(allWeekdays.indexOf(day), i18next.language));
   return [
     ...(names.length > 0 ? [names.join(', ')] : []),
-    ...(days === undefined ? [] : [phrase('days', { value: days })]),
-    ...(from === undefined ? [] : [phrase('from', { value: from })]),
-    ...(until === undefined ? [] : [phrase('until', { value: until })]),
+    ...(days === undefined ? [] : [translate('days', { value: days })]),
+    ...(from === undefined ? [] : [translate('from', { value: from })]),
+    ...(until === undefined ? [] : [translate('until', { value: until })]),
     ...(hours === undefined ? [] : [hours.replace('-', '–')]),
     zone,
   ].join(', ');
@@ -110,13 +110,13 @@ function describeTime(
 
 function describeAttachment(
   { any, name, type, detectedType, countOver }: Attachment,
-  phrase: (name: string, params?: object) => string,
+  translate: (name: string, params?: object) => string,
   t: TFunction,
 ): string {
-  if (any === false) return phrase('none');
-  const count = countOver === undefined ? undefined : phrase('more', { value: countOver });
+  if (any === false) return translate('none');
+  const count = countOver === undefined ? undefined : translate('more', { value: countOver });
   const detected = detectedType && t('contentRule.summary.detectedType', { types: joinValues(detectedType) });
-  return [name, type, detected, count].filter(Boolean).join(', ') || phrase('any');
+  return [name, type, detected, count].filter(Boolean).join(', ') || translate('any');
 }
 
 const WORDS_SHOWN_MAX = 20;

@@ -14,6 +14,7 @@ import { withOptional } from './shared-fields.tsx';
 
 const PASSES_MAX = 10; // The rule language's limit.
 
+/** Whether any operand in the condition is an empty string or an empty list. */
 export const hasEmptyValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
 
 interface RuleEditorProps {
@@ -126,7 +127,7 @@ const HEADINGS: Readonly<Record<Action['do'], string>> = {
 };
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
 
-const nextAction = ({ actions }: Pass): Action =>
+const suggestNextAction = ({ actions }: Pass): Action =>
   [DEFAULT_ACTIONS.sign, DEFAULT_ACTIONS.encrypt].find(
     (candidate) => !actions.some((action) => action.do === candidate.do),
   ) ?? DEFAULT_ACTIONS.acknowledge;
@@ -170,7 +171,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
           ))}
           <SubtleButton
             leftSection={<IconPlus size={15} aria-hidden />}
-            onClick={() => setActions([...pass.actions, nextAction(pass)])}
+            onClick={() => setActions([...pass.actions, suggestNextAction(pass)])}
           >
             {t('action.add')}
           </SubtleButton>

@@ -32,47 +32,55 @@ export type RuleEditing = ReturnType<typeof useRuleEditing>;
 
 export function useRuleEditing(draft: Draft) {
   const { t } = useTranslation();
-  const [open, setOpen] = useState<OpenRule | null>(null);
+  const [openRule, setOpenRule] = useState<OpenRule | null>(null);
   const { rules } = draft.ruleSet;
   const setRules = (next: Rule[]): void => draft.change((ruleSet) => ({ ...ruleSet, rules: next }));
-  const generateName = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): string => {
+  const generateName = (template: RuleTemplate, rule: Rule, otherRules: readonly Rule[]): string => {
     const value = enteredValues(rule).join(', ').slice(0, VALUES_CHARS_MAX);
     const key = `ruleTemplates.${template}`;
-    return uniqueName(others, t(value === '' ? `${key}.title` : [`${key}.name`, `${key}.title`], { value }));
+    return uniqueName(
+      otherRules,
+      t(value === '' ? `${key}.title` : [`${key}.name`, `${key}.title`], { value }),
+    );
   };
-  const insert = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): void => {
-    const index = findRulePosition(others, rule);
-    setRules(others.toSpliced(index, 0, rule));
-    setOpen({ index, template });
+  const insert = (template: RuleTemplate, rule: Rule, otherRules: readonly Rule[]): void => {
+    const index = findRulePosition(otherRules, rule);
+    setRules(otherRules.toSpliced(index, 0, rule));
+    setOpenRule({ index, template });
   };
   return {
-    open,
+    openRule,
     add(template: RuleTemplate): void {
       const rule = { name: '', ...ruleFromTemplate(template, rules) };
       insert(template, { ...rule, name: generateName(template, rule, rules) }, rules);
     },
-    edit: (index: number): void => setOpen({ index, original: rules[index]! }),
+    edit: (index: number): void => setOpenRule({ index, original: rules[index]! }),
     /** A new rule's position follows its content, and so does its name until the operator types one. */
     change(rule: Rule): void {
-      if (!open) return;
-      if ('original' in open) {
-        setRules(rules.with(open.index, rule));
+      if (!openRule) return;
+      if ('original' in openRule) {
+        setRules(rules.with(openRule.index, rule));
         return;
       }
-      const others = rules.toSpliced(open.index, 1);
-      const isAutomatic = rule.name === generateName(open.template, rules[open.index]!, others);
+      const otherRules = rules.toSpliced(openRule.index, 1);
+      const hasGeneratedName =
+        rule.name === generateName(openRule.template, rules[openRule.index]!, otherRules);
       insert(
-        open.template,
-        isAutomatic ? { ...rule, name: generateName(open.template, rule, others) } : rule,
-        others,
+        openRule.template,
+        hasGeneratedName ? { ...rule, name: generateName(openRule.template, rule, otherRules) } : rule,
+        otherRules,
       );
     },
     cancel(): void {
-      if (open)
-        setRules('original' in open ? rules.with(open.index, open.original) : rules.toSpliced(open.index, 1));
-      setOpen(null);
+      if (openRule)
+        setRules(
+          'original' in openRule
+            ? rules.with(openRule.index, openRule.original)
+            : rules.toSpliced(openRule.index, 1),
+        );
+      setOpenRule(null);
     },
-    close: (): void => setOpen(null),
+    close: (): void => setOpenRule(null),
   };
 }
 
@@ -104,19 +112,19 @@ interface RulePanelProps {
 export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
   const { t } = useTranslation();
   const canPublish = useCan()('policy.publish');
-  const { open } = editing;
+  const { openRule } = editing;
   const { rules, commands } = draft.ruleSet;
-  const rule = open && rules[open.index];
-  if (!open || !rule) return null;
-  const template = 'template' in open ? open.template : null;
-  const next = rules[open.index + 1];
+  const rule = openRule && rules[openRule.index];
+  if (!openRule || !rule) return null;
+  const template = 'template' in openRule ? openRule.template : null;
+  const next = rules[openRule.index + 1];
   const problems = draft.ruleProblems(rule);
   return (
     <SidePanel title={t(template ? 'rules.add' : 'rules.editTitle')} onClose={editing.close}>
       {template && (
         <Hint>
           {t(`ruleTemplates.${template}.text`)}{' '}
-          {next && t('rules.insertedAbove', { position: open.index + 1, rule: next.name })}
+          {next && t('rules.insertedAbove', { position: openRule.index + 1, rule: next.name })}
         </Hint>
       )}
       <RuleSetNamesProvider value={draft.ruleSet}>

@@ -10,49 +10,53 @@ const SIGN_AND_ENCRYPT: Action[] = [
 ];
 const EXECUTABLE_NAMES = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
 
-const template = (actions: Action[], ...all: Condition[]): Omit<Rule, 'name'> => ({
+const defineTemplate = (actions: Action[], ...all: Condition[]): Omit<Rule, 'name'> => ({
   when: { all },
   passes: [{ actions }],
 });
 
 /** A value that the operator must supply is empty, so that the rule cannot be saved without it. */
 export const RULE_TEMPLATES = {
-  department: template(SIGN_AND_ENCRYPT, OUTGOING, {
+  department: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, {
     attribute: { of: 'sender', name: 'department', matches: [] },
   }),
-  group: template(SIGN_AND_ENCRYPT, OUTGOING, { group: { of: 'sender', is: [] } }),
-  senders: template(SIGN_AND_ENCRYPT, OUTGOING, { sender: [] }),
-  partner: template(SIGN_AND_ENCRYPT, OUTGOING, { recipient: [] }),
-  keyword: template(SIGN_AND_ENCRYPT, OUTGOING, { subjectContains: '' }),
-  content: { monitor: true, ...template(SIGN_AND_ENCRYPT, OUTGOING, { content: NEW_CONTENT }) },
-  exempt: template([SIGN], OUTGOING, { recipient: [] }),
-  meetings: template([{ do: 'nothing' }], OUTGOING, { isCalendar: true }),
-  attachment: template(
+  group: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, { group: { of: 'sender', is: [] } }),
+  senders: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, { sender: [] }),
+  partner: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, { recipient: [] }),
+  keyword: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, { subjectContains: '' }),
+  content: { monitor: true, ...defineTemplate(SIGN_AND_ENCRYPT, OUTGOING, { content: NEW_CONTENT }) },
+  exempt: defineTemplate([SIGN], OUTGOING, { recipient: [] }),
+  meetings: defineTemplate([{ do: 'nothing' }], OUTGOING, { isCalendar: true }),
+  attachment: defineTemplate(
     [{ do: 'hold' }],
     { direction: 'incoming' },
     { attachment: { name: EXECUTABLE_NAMES } },
   ),
-  blank: template(SIGN_AND_ENCRYPT, OUTGOING),
+  blank: defineTemplate(SIGN_AND_ENCRYPT, OUTGOING),
 };
 export type RuleTemplate = keyof typeof RULE_TEMPLATES;
 
 /** A new rule inherits `onlyIfTrusted` if any other rule signs with that option. */
-export function ruleFromTemplate(template: RuleTemplate, others: readonly Rule[]): Omit<Rule, 'name'> {
+export function ruleFromTemplate(template: RuleTemplate, otherRules: readonly Rule[]): Omit<Rule, 'name'> {
   const rule = RULE_TEMPLATES[template];
-  if (!others.flatMap(ruleActions).some((action) => action.do === 'sign' && action.onlyIfTrusted))
+  if (!otherRules.flatMap(ruleActions).some((action) => action.do === 'sign' && action.onlyIfTrusted))
     return rule;
   const restrict = (action: Action): Action =>
     action.do === 'sign' ? { ...action, onlyIfTrusted: true } : action;
   return { ...rule, passes: rule.passes.map(({ actions }) => ({ actions: actions.map(restrict) })) };
 }
 
+function getOperand(condition: Condition): unknown {
+  if ('attribute' in condition) return condition.attribute.matches;
+  if ('group' in condition) return condition.group.is;
+  return Object.values(condition)[0];
+}
+
 /** The values that the operator has entered for a template, from which the rule's name is made. */
 export function enteredValues({ when }: Rule): string[] {
   const last = 'all' in when ? when.all.at(-1) : undefined;
   if (!last) return [];
-  const value =
-    'attribute' in last ? last.attribute.matches : 'group' in last ? last.group.is : Object.values(last)[0];
-  return [value].flat().filter((item): item is string => typeof item === 'string' && item !== '');
+  return [getOperand(last)].flat().filter((item): item is string => typeof item === 'string' && item !== '');
 }
 
 export function uniqueName(rules: readonly Rule[], baseName: string): string {

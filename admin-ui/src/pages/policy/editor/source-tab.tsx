@@ -67,7 +67,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
       <div className="sg-surface sg-source-editor">
         <div ref={gutterRef} className="sg-line-numbers" aria-hidden>
           {lines.map((_, index) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: a line is its number.
+            // biome-ignore lint/suspicious/noArrayIndexKey: lines are identified only by position.
             <div key={index} data-wrong={problemLines.has(index + 1)}>
               {index + 1}
             </div>

@@ -1,4 +1,4 @@
-/** The operator's working copy of a rule set: the unsaved edits, else the saved draft, else the published rules. */
+/** The operator's working copy of a rule set. Unsaved edits override the saved draft and the published rules. */
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -20,7 +20,7 @@ interface Edits {
   readonly source?: string;
 }
 
-export const NO_RULES: RuleSet = { version: 1, commands: {}, rules: [] };
+export const EMPTY_RULE_SET: RuleSet = { version: 1, commands: {}, rules: [] };
 
 export const isJsonEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
@@ -34,7 +34,7 @@ export function useDraft(state: PolicyState) {
   const owner = scope.organisation ?? session.organisation ?? '';
   const [stored, setEdits] = useUnsavedEdits<Edits>([session.name, 'policy', owner]);
   const edits = canEdit ? stored : null;
-  const saved = (state.draft ?? state.published)?.book ?? NO_RULES;
+  const saved = (state.draft ?? state.published)?.book ?? EMPTY_RULE_SET;
   const unedited: Edits = { version: state.version, ruleSet: saved };
   /** The errors that the last check found, and the rules that their paths refer to. */
   const [lastFailure, setLastFailure] = useState<{
@@ -111,7 +111,7 @@ export function useDraft(state: PolicyState) {
       setLastFailure(null);
       save.reset();
     },
-    /** Lets the next save replace the state of that version. */
+    /** Rebases the edits on `version`, so that the next save overwrites it. */
     overwrite(version: number): void {
       setEdits((current) => current && { ...current, version });
       save.reset();

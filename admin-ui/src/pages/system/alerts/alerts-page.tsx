@@ -43,7 +43,7 @@ export function AlertsPage() {
             {(rows) => <ChannelTable channels={rows} onEdit={setEditing} />}
           </QueryResult>
         </Surface>
-        {can('alarms.pageUrl') && <LinkAddress />}
+        {can('alarms.pageUrl') && <AlertLinkUrl />}
         {can('alarms.history') && <AlertHistory />}
       </Stack>
       {editing !== null && (
@@ -75,8 +75,10 @@ function AlertHistory() {
   const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const stateLabel = ({ endedAtMs, severity }: PastAlert): string =>
     t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
-  const stateTone = ({ endedAtMs, severity }: PastAlert): Tone =>
-    endedAtMs !== null ? 'none' : severity === 'red' ? 'bad' : 'warn';
+  const stateTone = ({ endedAtMs, severity }: PastAlert): Tone => {
+    if (endedAtMs !== null) return 'none';
+    return severity === 'red' ? 'bad' : 'warn';
+  };
   const alertKey = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
   const [openKey, setOpenKey] = useState<string>();
   const openRow = query.data?.find((row) => alertKey(row) === openKey);
@@ -123,7 +125,7 @@ function AlertHistory() {
 }
 
 /** Where links in alerts lead, with an offer to change that to the address in the browser. */
-function LinkAddress() {
+function AlertLinkUrl() {
   const { t } = useTranslation();
   const can = useCan();
   const { data, error } = useQuery(

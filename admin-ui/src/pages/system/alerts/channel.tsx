@@ -127,13 +127,20 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
   });
   const { name, kind, target, secret, file, minSeverity } = form.values;
   const isDuplicateName = channel === null && existingChannels.some((existing) => existing.name === name);
-  const entered = {
+  const enteredFields = {
     ...(target.trim() !== '' && { target }),
     ...(kind === 'webhook' && secret !== '' && { secret }),
   };
   const save = async (reason: string): Promise<void> => {
     const trusted = kind === 'webhook' && file && { trusted: { base64: await fileAsBase64(file) } };
-    await api.alarms.setChannel.mutate({ name, kind, least: minSeverity, ...entered, ...trusted, reason });
+    await api.alarms.setChannel.mutate({
+      name,
+      kind,
+      least: minSeverity,
+      ...enteredFields,
+      ...trusted,
+      reason,
+    });
   };
   const kinds = {
     mail: t('alarms.kind.mail'),

@@ -70,7 +70,7 @@ export function BackupPage() {
                 <PlanCard plan={plan} editButton={editButton} />
                 {state.signer !== null && <RestoreCard plan={plan} signer={state.signer} />}
                 {state.runs.length > 0 && <RunList runs={state.runs} />}
-                {can('backups.stored') && <StoredList />}
+                {can('backups.stored') && <StoredBackups />}
               </>
             ) : (
               <Surface flush>
@@ -207,7 +207,7 @@ function sizeColumn<Row>(label: string, value: (row: Row) => number | null): Col
 }
 
 /** The files at the target. Loaded only on request, because a store may be slow and may charge per request. */
-function StoredList() {
+function StoredBackups() {
   const { t } = useTranslation();
   const query = useQuery(
     trpc.backups.stored.queryOptions(undefined, { enabled: false, retry: false, gcTime: 0 }),

@@ -22,6 +22,7 @@ export function describeBackupRun({ end }: BackupRun, t: TFunction): string {
 export function BackupStatus({ state }: { state: BackupState }) {
   const { t } = useTranslation();
   const { plan, lastTested, failed, running, isOld: isOverdue, nextAtMs } = state;
+  const untestedKey = plan ? 'backup.noneTested' : 'backup.none.title';
   return (
     <Stack gap="xs">
       {failed && (
@@ -33,7 +34,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
       )}
       <Text size="sm" component="div">
         <StatusBadge tone={lastTested && !isOverdue && !failed ? 'good' : 'warn'} wraps>
-          {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
+          {t(lastTested ? 'backup.lastTested' : untestedKey)}
         </StatusBadge>{' '}
         {lastTested && <Time atMs={lastTested.begunAt} />}
         {lastTested && <div>{describeBackupRun(lastTested, t)}</div>}

@@ -46,8 +46,8 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
   const { t } = useTranslation();
   const can = useCan();
   const [action, setAction] = useState<MachineAction | null>(null);
-  const { name, isThis, state } = row;
-  const title = isThis ? t('machines.this', { name }) : name;
+  const { name, isThis: isLocal, state } = row;
+  const title = isLocal ? t('machines.this', { name }) : name;
   if (state === null)
     return (
       <Surface title={title} aside={<StatusBadge tone="bad">{t('machines.silent')}</StatusBadge>}>
@@ -64,13 +64,13 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
       <MachineDetails state={state} />
       <Group gap="xs">
         {can('system.setRunLevel') &&
-          LEVELS.filter((to) => to !== level).map((to) => (
+          LEVELS.filter((targetLevel) => targetLevel !== level).map((targetLevel) => (
             <Button
-              key={to}
-              variant={to === 'running' ? 'filled' : 'default'}
-              onClick={() => setAction({ level: to })}
+              key={targetLevel}
+              variant={targetLevel === 'running' ? 'filled' : 'default'}
+              onClick={() => setAction({ level: targetLevel })}
             >
-              {t(`machines.level.${to}.action`)}
+              {t(`machines.level.${targetLevel}.action`)}
             </Button>
           ))}
         {can('system.setLogLevel') && (
@@ -104,6 +104,7 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
 function MachineDetails({ state }: { state: MachineState }) {
   const { t } = useTranslation();
   const { runLevel, logLevel, mails: messages } = state;
+  // `inLine` counts the messages being processed, and `fresh` those awaiting their first delivery attempt.
   const remaining = messages.inLine + messages.fresh;
   const drainedTextKey =
     messages.deferred + messages.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
@@ -203,6 +204,7 @@ interface DialogProps {
 }
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
+const MICROSECONDS_PER_MINUTE = 60_000_000;
 const LOG_DURATIONS_MINUTES = [10, 30, 120, 1440];
 
 /** Confirms a change of a machine's run level or log level, or the restart of a process. */
@@ -293,7 +295,7 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
           {...form.parsed('minutes', Number)}
           data={LOG_DURATIONS_MINUTES.map((option) => ({
             value: String(option),
-            label: formatDuration(option * 60e6),
+            label: formatDuration(option * MICROSECONDS_PER_MINUTE),
           }))}
         />
       )}

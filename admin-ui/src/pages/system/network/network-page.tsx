@@ -160,6 +160,7 @@ interface DialogProps {
   onDone(): void;
 }
 
+const MICROSECONDS_PER_SECOND = 1_000_000;
 const TRIAL_DURATIONS_SECONDS = [120, 300, 900, 1800];
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
@@ -247,7 +248,7 @@ function NetworkDialog(props: DialogProps) {
         {...form.parsed('seconds', Number)}
         data={TRIAL_DURATIONS_SECONDS.map((seconds) => ({
           value: String(seconds),
-          label: formatDuration(seconds * 1e6),
+          label: formatDuration(seconds * MICROSECONDS_PER_SECOND),
         }))}
       />
     </ReasonDialog>

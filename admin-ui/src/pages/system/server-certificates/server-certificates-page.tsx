@@ -23,7 +23,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 3000; // An ACME order takes seconds.
-const SOON_MS = 14 * DAY_MS; // The same threshold as the alert.
+const EXPIRY_WARNING_MS = 14 * DAY_MS; // The same threshold as the alert.
 
 /** The certificate of a domain's host name is always shared. */
 const NO_LOCAL_CERTIFICATE = {
@@ -84,8 +84,9 @@ function ValidityBadge({ source, certificate }: Certificate) {
   if (!certificate)
     return <StatusBadge tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</StatusBadge>;
   const remainingMs = certificate.notAfterMs - Date.now();
+  const validTone = remainingMs < EXPIRY_WARNING_MS ? 'warn' : 'good';
   return (
-    <StatusBadge tone={remainingMs < 0 ? 'bad' : remainingMs < SOON_MS ? 'warn' : 'good'}>
+    <StatusBadge tone={remainingMs < 0 ? 'bad' : validTone}>
       {t(remainingMs < 0 ? 'servers.ended' : 'servers.until', { day: formatDate(certificate.notAfterMs) })}
     </StatusBadge>
   );
@@ -166,10 +167,10 @@ function SharedCertificate({ shared, row }: { shared: NonNullable<ServerRow['sha
 
 const hasOwnFile = ({ source }: ServerRow): boolean => source !== 'none' && source !== 'own-ca';
 
-const textTopic = (method: CertificateMethod, { host }: ServerRow) =>
+const getTranslationTopic = (method: CertificateMethod, { host }: ServerRow) =>
   method === 'removeShared' && host !== undefined ? ('host.remove' as const) : method;
 
-function HostUse({ row: { domains = [], shared } }: { row: ServerRow }) {
+function HostUsage({ row: { domains = [], shared } }: { row: ServerRow }) {
   const { t } = useTranslation();
   return (
     <BodyText>
@@ -198,7 +199,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
   return (
     <Card title={title} aside={!shared && <ValidityBadge {...row} />} gap="xs">
       {shared && <SharedCertificate shared={shared} row={row} />}
-      {row.host !== undefined && <HostUse row={row} />}
+      {row.host !== undefined && <HostUsage row={row} />}
       {shared && showLocal && <SectionTitle title={t('servers.scope.local')} status={row} />}
       {showLocal && (source !== 'none' || !shared?.certificate) && (
         <BodyText>{t(`servers.source.${source}`)}</BodyText>
@@ -208,7 +209,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
         {methods.flatMap(([method, isAvailable]) =>
           isAvailable ? (
             <SecondaryButton key={method} onClick={() => onMethod(method)}>
-              {t(`servers.${textTopic(method, row)}.action`)}
+              {t(`servers.${getTranslationTopic(method, row)}.action`)}
             </SecondaryButton>
           ) : (
             []
@@ -240,18 +241,18 @@ const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 function useDialogProps({ row, method, onClose, onDone }: DialogProps, isShared = false) {
   const { t } = useTranslation();
   return {
-    title: `${row.host ?? t(`servers.name.${row.server}`)}: ${t(`servers.${textTopic(method, row)}.action`)}`,
+    title: `${row.host ?? t(`servers.name.${row.server}`)}: ${t(`servers.${getTranslationTopic(method, row)}.action`)}`,
     explanation: t(
       method === 'acme' && row.host && row.server === 'webmail'
         ? 'servers.host.acmeText'
-        : `servers.${textTopic(method, row)}.text`,
+        : `servers.${getTranslationTopic(method, row)}.text`,
     ),
-    action: t(`servers.${textTopic(method, row)}.confirm`),
+    action: t(`servers.${getTranslationTopic(method, row)}.confirm`),
     onClose,
     onDone() {
-      const yieldsToShared = method === 'own' && Boolean(row.shared?.certificate);
+      const isOverriddenByShared = method === 'own' && Boolean(row.shared?.certificate);
       if (isShared && method === 'upload') toast(t('servers.savedForAll'));
-      else if (yieldsToShared) toast(t('servers.besideShared'));
+      else if (isOverriddenByShared) toast(t('servers.besideShared'));
       else if (method === 'upload' || method === 'own' || method === 'useShared') toast(t('servers.inUse'));
       onDone();
     },

@@ -15,7 +15,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { settingLabel } from './setting-texts.ts';
-import { useFollowChange, useScopeName } from './settings-change.tsx';
+import { useScopeName, useTrackSettingsChange } from './settings-change.tsx';
 
 type Comparison = Awaited<ReturnType<typeof api.settings.compare.query>>;
 type SharePlan = Awaited<ReturnType<typeof api.settings.sharePlan.query>>;
@@ -87,7 +87,7 @@ const TARGETS = ['file', 'gateway', 'site', 'cluster'] as const;
 
 function ShareDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const form = useForm<{ target: (typeof TARGETS)[number] }>({ target: 'file' });
   const { target } = form.values;
   const differing = target === 'file' ? undefined : target;
@@ -95,7 +95,7 @@ function ShareDialog({ onClose }: { onClose(): void }) {
 
   async function share(reason: string): Promise<void> {
     const { outcome } = await api.settings.share.mutate({ differing, reason });
-    await followChange(outcome);
+    await trackChange(outcome);
     if (outcome.problem !== '') throw new Error(outcome.problem);
   }
 

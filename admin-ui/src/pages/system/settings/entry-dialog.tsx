@@ -14,7 +14,12 @@ import { type Form, useForm } from '#ui/components/use-form.ts';
 import { useComparison } from './cluster-settings.tsx';
 import { settingDescription, settingLabel } from './setting-texts.ts';
 import { getDimension, withUnits } from './setting-value.ts';
-import { SettingsDifference, type SettingsEntry, useFollowChange, useScopeName } from './settings-change.tsx';
+import {
+  SettingsDifference,
+  type SettingsEntry,
+  useScopeName,
+  useTrackSettingsChange,
+} from './settings-change.tsx';
 
 const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
 
@@ -25,7 +30,7 @@ interface EntryDialogProps {
 }
 
 /** The value to edit in a scope: the scope's own, or else the one that it would override. */
-function valueForScope({ name, source, value, shared }: SettingsEntry, scope: string): string {
+function getScopedValue({ name, source, value, shared }: SettingsEntry, scope: string): string {
   const sharedValue = (target: string): string | undefined =>
     shared.find((item) => item.scope === target)?.value;
   return withUnits(name, scope === source ? value : (sharedValue(scope) ?? sharedValue('cluster') ?? value));
@@ -34,7 +39,7 @@ function valueForScope({ name, source, value, shared }: SettingsEntry, scope: st
 /** Changes one setting, after previewing the difference and asking for a reason. */
 export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const scopeName = useScopeName();
   const gateways = useComparison(hasScopes).data?.gateways ?? [];
   const scopes = new Set([
@@ -45,14 +50,14 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
     'file',
   ]);
   const form: Form<{ text: string; scope: string }> = useForm(
-    { text: valueForScope(entry, entry.defaultScope), scope: entry.defaultScope },
+    { text: getScopedValue(entry, entry.defaultScope), scope: entry.defaultScope },
     () => preview.reset(),
   );
   const { text, scope } = form.values;
   const entries = [{ name: entry.name, value: text.trim() === '' ? null : text, scope }];
   const selectScope = (nextScope: string): void => {
     // Keep what the operator has already typed.
-    if (text === valueForScope(entry, scope)) form.field('text').onChange(valueForScope(entry, nextScope));
+    if (text === getScopedValue(entry, scope)) form.field('text').onChange(getScopedValue(entry, nextScope));
     form.field('scope').onChange(nextScope);
   };
   const preview = useAction(() => api.settings.preview.mutate({ entries }));
@@ -67,7 +72,7 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
       ? api.settings.changeNetwork.mutate(request)
       : api.settings.changeSystem.mutate(request));
     onClose();
-    await followChange(outcome);
+    await trackChange(outcome);
   }
 
   return (

@@ -8,11 +8,16 @@ import { invalidate } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ButtonLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
-import { type ConfigRecord, valueAt, withValue } from '#ui/components/record.ts';
+import { type ConfigRecord, getValueAtPath, withValue } from '#ui/components/record.ts';
 import { Hint } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { settingLabel } from './setting-texts.ts';
-import { type SettingsEntry, type SettingsState, useFollowChange, useScopeName } from './settings-change.tsx';
+import {
+  type SettingsEntry,
+  type SettingsState,
+  useScopeName,
+  useTrackSettingsChange,
+} from './settings-change.tsx';
 
 const findEntry = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
   entries.find((entry) => entry.name === name);
@@ -24,14 +29,14 @@ export const settingValue = <Value,>(state: SettingsState, name: string): Value 
 export const settingsRecord = (state: SettingsState, names: readonly string[]): ConfigRecord =>
   names.reduce((record, name) => withValue(record, name, settingValue(state, name)), {});
 
-/** The values to save from an edited record. A switch that is off is missing there, which would restore its default. */
+/** The values to save. The record omits a switch that was turned off, so it is saved as an explicit `false`. */
 export function editedValues(
   state: SettingsState,
   edited: ConfigRecord,
   names: readonly string[],
 ): Record<string, unknown> {
-  const whenMissing = (name: string) => (settingValue(state, name) === true ? false : undefined);
-  return Object.fromEntries(names.map((name) => [name, valueAt(edited, name) ?? whenMissing(name)]));
+  const getFallback = (name: string) => (settingValue(state, name) === true ? false : undefined);
+  return Object.fromEntries(names.map((name) => [name, getValueAtPath(edited, name) ?? getFallback(name)]));
 }
 
 /** A form shows this gateway's effective value, so it saves to the scope that defines that value. */
@@ -46,7 +51,7 @@ const isReadOnly = (state: SettingsState, name: string): boolean =>
 export function useSettingsForm(state: SettingsState) {
   const { t } = useTranslation();
   const can = useCan();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const scopeName = useScopeName();
   return {
     canEdit: (name: string): boolean => can('settings.changeNetwork') && !isReadOnly(state, name),
@@ -75,7 +80,7 @@ export function useSettingsForm(state: SettingsState) {
         );
       if (outcome.kind === 'written') toast(t('record.needsRestart', { detail: outcome.problem }), 'warn');
       else if (outcome.kind !== 'restarting') toast(t('record.saved'));
-      await followChange(outcome);
+      await trackChange(outcome);
     },
   };
 }

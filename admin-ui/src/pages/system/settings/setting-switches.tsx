@@ -16,8 +16,9 @@ import { SWITCHES } from './declared-settings.ts';
 interface SettingSwitch {
   readonly name: string;
   readonly page: 'settings' | 'quarantine' | 'expiring';
-  /** The names of its procedures. */
+  /** The API procedure that reads the setting. */
   readonly read: string;
+  /** The API procedure that changes it. */
   readonly change: string;
   readonly needsReason: boolean;
   readonly query: QueryScope;

@@ -19,8 +19,10 @@ const UNITS = {
   ],
 } as const;
 
-export const getDimension = (name: string): keyof typeof UNITS | null =>
-  /Bytes(?:Max|Min)?$/.test(name) ? 'size' : name.endsWith('Ms') ? 'duration' : null;
+export function getDimension(name: string): keyof typeof UNITS | null {
+  if (/Bytes(?:Max|Min)?$/.test(name)) return 'size';
+  return name.endsWith('Ms') ? 'duration' : null;
+}
 
 /** Rewrites the bare numbers in a setting's YAML, such as 104857600 to 100MB. */
 export function withUnits(name: string, yaml: string): string {
@@ -36,7 +38,7 @@ function formatAmount(name: string, amount: number): string {
   if (getDimension(name) === 'size') return formatBytes(amount);
   if (name.endsWith('Mb')) return formatBytes(amount * 1024 ** 2);
   if (amount > 0 && getDimension(name) === 'duration') return formatDuration(amount * 1000);
-  return amount > 0 && name.endsWith('Days') ? formatDuration(amount * 86_400e6) : String(amount);
+  return amount > 0 && name.endsWith('Days') ? formatDuration(amount * DAY_MS * 1000) : String(amount);
 }
 
 /** One line for a table. A list of records is only counted. */

@@ -92,7 +92,7 @@ export function useSettings() {
 }
 
 /** Call after a change. The restart is inferred from the response, because the process may be gone before the next poll. */
-export function useFollowChange(): (outcome: { kind: string } | undefined) => Promise<void> {
+export function useTrackSettingsChange(): (outcome: { kind: string } | undefined) => Promise<void> {
   const client = useQueryClient();
   return (outcome) => {
     if (outcome?.kind === 'restarting')

@@ -47,8 +47,9 @@ export function SettingsPage() {
 function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>[] {
   const { t } = useTranslation();
   const scopeName = useScopeName();
-  const limits = useQuery(trpc.door.state.queryOptions(undefined, { enabled: useCan()('door.state') })).data // legacy name
-    ?.limits;
+  const can = useCan();
+  const connectionPolicy = useQuery(trpc.door.state.queryOptions(undefined, { enabled: can('door.state') })); // legacy name
+  const limits = connectionPolicy.data?.limits;
   const formatValue = ({ name, json }: SettingsEntry): string =>
     formatSetting(t, name, JSON.parse(json || 'null'));
   const overrideNote = ({ name, shared, source }: SettingsEntry): string => {
@@ -114,7 +115,8 @@ function Entries({ state }: { state: SettingsState }) {
     const label = settingLabel(t, name);
     const isReceiveLimit = findForm(name) === 'receiving';
     const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit(entry)) && findFormPage(name);
-    const action = !canEdit(entry) ? 'view' : formPage ? 'yaml' : 'change';
+    const editAction = formPage ? 'yaml' : 'change';
+    const action = canEdit(entry) ? editAction : 'view';
     return (
       <>
         {formPage && (

@@ -16,8 +16,8 @@ import { AlertList } from '../alerts/alert-text.tsx';
 import {
   RestartNotice,
   SettingsDifference,
-  useFollowChange,
   useSettings,
+  useTrackSettingsChange,
 } from '../settings/settings-change.tsx';
 import { describePlan, isPlanEmpty } from './describe-plan.ts';
 import { Findings } from './findings.tsx';
@@ -60,7 +60,7 @@ let isLeavingDemo = false;
 
 export function ApplyStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
-  const followChange = useFollowChange();
+  const trackChange = useTrackSettingsChange();
   const form = useForm({ mode: 'stay', reason: t('setup.title') });
   const { mode, reason } = form.values;
   const leaveDemo = mode === 'leave';
@@ -72,7 +72,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
     onSuccess: ({ kind }) => {
       isLeavingDemo = leaveDemo && kind === 'restarting';
     },
-    onSettled: followChange,
+    onSettled: trackChange,
   });
   const { reset } = apply;
   const outcome = isRestarting ? undefined : apply.data?.kind;

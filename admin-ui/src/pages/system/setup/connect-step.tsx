@@ -14,7 +14,11 @@ import { type Finding, planQuery, type SetupState } from './use-setup.ts';
 const POLL_MS = 5_000; // A certificate order may be pending.
 const MANUAL_TASK_CODES: readonly Finding['code'][] = ['forward-port', 'proxy-target'];
 
-function MailServerSetup({ state: { answers, lines, inside, mxHosts, listen } }: { state: SetupState }) {
+function MailServerSetup({
+  state: { answers, lines: configSnippet, inside, mxHosts, listen },
+}: {
+  state: SetupState;
+}) {
   const { t } = useTranslation();
   const { mailServer, inbound } = answers;
   if (mailServer && !('host' in mailServer))
@@ -26,12 +30,12 @@ function MailServerSetup({ state: { answers, lines, inside, mxHosts, listen } }:
   return (
     <>
       {inside !== null && <BodyText>{t('setup.connect.send', { inside })}</BodyText>}
-      {lines !== null && (
+      {configSnippet !== null && (
         <>
           <BodyText>{t(`setup.connect.${mailServer?.kind}`)}</BodyText>
-          <pre className="sg-source sg-surface">{lines}</pre>
+          <pre className="sg-source sg-surface">{configSnippet}</pre>
           <Group>
-            <CopyTextButton text={lines} />
+            <CopyTextButton text={configSnippet} />
           </Group>
         </>
       )}

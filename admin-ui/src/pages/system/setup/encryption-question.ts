@@ -59,7 +59,7 @@ function webmailFields({ https }: Values, { answers, hostname }: SetupState): (F
   ];
 }
 
-function webmailAnswer({ https, proxies, directory, webmailUrl, webmailPort }: Values): Answers['webmail'] {
+function toWebmailAnswer({ https, proxies, directory, webmailUrl, webmailPort }: Values): Answers['webmail'] {
   const site = { url: webmailUrl.trim() || undefined, port: webmailPort ? Number(webmailPort) : undefined };
   if (https === 'upload') return { kind: 'upload', ...site };
   if (https === 'proxy') return { kind: 'proxy', proxies: splitList(proxies.trim() || LOCAL_PROXY), ...site };
@@ -123,6 +123,6 @@ export const encryptionQuestion: Question<FieldName> = {
       journalArchives: splitList(values.journalArchives),
       journalWithoutTls: values.journalWithoutTls === CHECKED,
     },
-    webmail: usesBuiltInWebmail(values, state) ? webmailAnswer(values) : null,
+    webmail: usesBuiltInWebmail(values, state) ? toWebmailAnswer(values) : null,
   }),
 };

@@ -49,8 +49,8 @@ const defaultPeers = ({ serverHost }: Values): string => ipAddressOrEmpty(parseS
 const defaultRelay = ({ inbound, filterPeers }: Values): string =>
   inbound === 'filter' ? ipAddressOrEmpty(splitList(filterPeers)[0]) : '';
 
-function mailServerAnswer(values: Values): Answers['mailServer'] {
-  if (isCloud(values)) return { kind: values.server as 'google' };
+function toMailServerAnswer(values: Values): Answers['mailServer'] {
+  if (isCloud(values)) return { kind: values.server as 'exchange-online' | 'google' };
   return {
     kind: values.server as Server['kind'],
     ...parseServer(values.serverHost),
@@ -59,7 +59,7 @@ function mailServerAnswer(values: Values): Answers['mailServer'] {
   };
 }
 
-function inboundAnswer(values: Values): Answers['inbound'] {
+function toInboundAnswer(values: Values): Answers['inbound'] {
   if (isCloud(values)) return null;
   return values.inbound === 'filter'
     ? { kind: 'filter', peers: splitList(values.filterPeers) }
@@ -67,7 +67,7 @@ function inboundAnswer(values: Values): Answers['inbound'] {
 }
 
 /** Null leaves the choice to the gateway, which then keeps the listeners of a production gateway as they are. */
-function listenAnswer(values: Values, { listen, tryOut: isDemo }: SetupState): Answers['listen'] {
+function toListenAnswer(values: Values, { listen, tryOut: isDemo }: SetupState): Answers['listen'] {
   const address = values.address.trim();
   const isSpecified = [address, values.insidePort, values.outsidePort].some((value) => value !== '');
   if (!isSpecified && !(isDemo && isCloud(values))) return null;
@@ -131,8 +131,8 @@ export const mailFlowQuestion: Question<FieldName> = {
   },
 
   toAnswers: (values, state) => ({
-    mailServer: mailServerAnswer(values),
-    inbound: inboundAnswer(values),
+    mailServer: toMailServerAnswer(values),
+    inbound: toInboundAnswer(values),
     nextHop:
       values.hop === 'mx'
         ? { kind: 'mx' }
@@ -141,6 +141,6 @@ export const mailFlowQuestion: Question<FieldName> = {
             ...parseServer(values.relayHost.trim() || defaultRelay(values)),
             tls: values.relayTls as Server['tls'],
           },
-    listen: listenAnswer(values, state),
+    listen: toListenAnswer(values, state),
   }),
 };

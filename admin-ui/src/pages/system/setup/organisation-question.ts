@@ -10,12 +10,7 @@ type FieldName =
   'organization' | 'language' | 'country' | 'timeZone' | 'domains' | 'hostname' | 'source' | 'crlUrl';
 type Language = SetupState['organisation']['language'];
 
-function authorityAnswer({
-  source,
-  organization,
-  country,
-  crlUrl,
-}: StepValues<FieldName>): Answers['authority'] {
+function toCaAnswer({ source, organization, country, crlUrl }: StepValues<FieldName>): Answers['authority'] {
   if (source === 'import') return { kind: 'import' };
   if (crlUrl.trim() === '') return null;
   return { kind: 'own', organization, country: country.trim().toUpperCase(), crlUrl };
@@ -67,6 +62,6 @@ export const organisationQuestion: Question<FieldName> = {
     timeZone: values.timeZone,
     domains: splitList(values.domains),
     hostname: values.hostname,
-    ...(canConfigureCa && { authority: authorityAnswer(values) }),
+    ...(canConfigureCa && { authority: toCaAnswer(values) }),
   }),
 };

@@ -20,7 +20,7 @@ const LANGUAGES = ['en', 'de', 'nl', 'fr'];
 
 export function QuestionStep({ question, state, onNext }: StepProps & { question: Question }) {
   const { t } = useTranslation();
-  const advanced = useRef<HTMLDetailsElement>(null);
+  const advancedRef = useRef<HTMLDetailsElement>(null);
   // A test result only applies to the answer that was tested.
   const form: Form<StepValues> = useForm(question.initialValues(state), () => check.reset());
   const { values } = form;
@@ -28,7 +28,7 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
   const fields = question.fields(values, state).filter((field) => field !== false);
   function onError(error: unknown): void {
     const invalid = findInvalidFields(fields, values, error);
-    if (advanced.current && invalid.some(({ isAdvanced }) => isAdvanced)) advanced.current.open = true;
+    if (advancedRef.current && invalid.some(({ isAdvanced }) => isAdvanced)) advancedRef.current.open = true;
     form.check(Object.fromEntries(invalid.map(({ name }) => [name, t(`setup.problem.${name}`)])));
   }
   const check = useAction(
@@ -47,7 +47,7 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
   return (
     <StackForm onSubmit={form.onSubmit(() => save.mutate())} maw={680}>
       {fields.filter(({ isAdvanced }) => !isAdvanced).map(renderField)}
-      <details className="sg-details" ref={advanced}>
+      <details className="sg-details" ref={advancedRef}>
         <summary>{t('setup.advanced')}</summary>
         <Stack mt="sm">{fields.filter(({ isAdvanced }) => isAdvanced).map(renderField)}</Stack>
       </details>

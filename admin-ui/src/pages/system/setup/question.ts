@@ -51,14 +51,14 @@ export const radioField = (
   ...options,
 });
 
-/** The fields that the gateway's error is about. A refusal has no path, but the offending value is one of its facts. */
+/** The fields that the gateway's error is about. A refusal has no path, but the offending value is one of its parameters. */
 export function findInvalidFields(fields: readonly Field[], values: StepValues, error: unknown): Field[] {
   if (!isApiError(error)) return [];
   if (error.data?.refusal === 'malformed') {
-    const facts = Object.values(error.data.messageCode?.params ?? {});
+    const errorParams = Object.values(error.data.messageCode?.params ?? {});
     return fields.filter(
       ({ name, type }) =>
-        type === 'text' && splitList(values[name] ?? '').some((value) => facts.includes(value)),
+        type === 'text' && splitList(values[name] ?? '').some((value) => errorParams.includes(value)),
     );
   }
   const invalid = error.data?.invalid?.map(({ field }) => field.replace(/^answers\.|\.\d+$/g, '')) ?? [];

@@ -24,7 +24,7 @@ const route = getRouteApi('/system/setup');
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
 /** Reports success only for a message that the gateway encrypted and a real server accepted. */
-function testVerdict(message: MessageTrace, isDemo: boolean): keyof typeof TONES {
+function getTestResult(message: MessageTrace, isDemo: boolean): keyof typeof TONES {
   if (message.state === 'in-line' || message.state === 'sending') return 'going';
   if (message.state !== 'sent') return 'stopped';
   const copies = message.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
@@ -54,7 +54,7 @@ function TestTrace({ from, to, sinceMs, isDemo }: TestTraceProps) {
   });
   if (error) return <ErrorNotice error={error} />;
   if (!message) return <Notice tone="calm">{t('setup.test.waiting', { from, to })}</Notice>;
-  const verdict = testVerdict(message, isDemo);
+  const verdict = getTestResult(message, isDemo);
   const { spoolId } = message;
   return (
     <>

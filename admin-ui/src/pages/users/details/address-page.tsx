@@ -31,8 +31,9 @@ export function AddressPage() {
   return (
     <NameResolver kind="address" name={address}>
       {(resolved) => {
-        if (resolved.isOurs === isUserRoute) return <AddressDetails key={resolved.name} {...resolved} />;
-        const to = resolved.isOurs ? '/people/$address' : '/external-users/$address';
+        const isInternal = resolved.isOurs;
+        if (isInternal === isUserRoute) return <AddressDetails key={resolved.name} {...resolved} />;
+        const to = isInternal ? '/people/$address' : '/external-users/$address';
         return <Navigate to={to} params={{ address }} replace />;
       }}
     </NameResolver>
@@ -45,7 +46,8 @@ function AddressDetails({ name: address, domain, isOurs: isInternal }: LocatedNa
   const [task, setTask] = useState<UserTask | null>(null);
   const showProfile = isInternal && can('people.get');
   const user = useQuery(trpc.people.get.queryOptions({ address }, { enabled: showProfile }));
-  const actions = useUserActions(user.data?.state).filter(() => isInternal);
+  const userActions = useUserActions(user.data?.state);
+  const actions = isInternal ? userActions : [];
   // The certificates of external users are shared by all organisations, and hidden from operators of only one.
   const showKeys = can('certificates.of') && (isInternal || can('certificates.conflicts'));
   return (
@@ -85,7 +87,7 @@ function AddressDetails({ name: address, domain, isOurs: isInternal }: LocatedNa
         <KeysSection
           owner={address}
           title={t('person.keys')}
-          none={t(isInternal ? 'person.noKeys' : 'person.noExternalKeys')}
+          emptyText={t(isInternal ? 'person.noKeys' : 'person.noExternalKeys')}
           aside={
             isInternal
               ? can('certificates.recover') && (

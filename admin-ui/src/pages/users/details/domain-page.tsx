@@ -58,7 +58,7 @@ function DomainDetails({ domain, isOurs: isInternal }: LocatedName) {
         <KeysSection
           owner={domain}
           title={t('domains.domainKeys')}
-          none={t(isInternal ? 'domains.noKeys' : 'domains.noPartnerKeys')}
+          emptyText={t(isInternal ? 'domains.noKeys' : 'domains.noPartnerKeys')}
           aside={
             isInternal &&
             can('domainKeys.renew') && (

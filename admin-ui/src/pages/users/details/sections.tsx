@@ -24,11 +24,11 @@ interface KeysProps {
   /** An address or a domain. */
   readonly owner: string;
   readonly title: string;
-  readonly none: string;
+  readonly emptyText: string;
   readonly aside?: ReactNode;
 }
 
-export function KeysSection({ owner, title, none, aside }: KeysProps) {
+export function KeysSection({ owner, title, emptyText, aside }: KeysProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
   const query = useQuery(
@@ -77,7 +77,7 @@ export function KeysSection({ owner, title, none, aside }: KeysProps) {
             onOpen={(row) => void navigate(certificateLink(row.id))}
             empty={
               <Hint px="md" pb="md">
-                {none}
+                {emptyText}
               </Hint>
             }
           />

@@ -16,7 +16,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
 import { DirectoryActions, directoryColumns } from './directory-row.tsx';
 import { ImportedLists } from './imported-lists.tsx';
-import { newDirectory } from './new-directory.ts';
+import { createDirectorySettings } from './new-directory.ts';
 import { OneTimeImportDialog } from './one-time-import-dialog.tsx';
 import { SyncDialog } from './sync-dialog.tsx';
 
@@ -42,7 +42,7 @@ export function DirectoriesPage() {
             {can('directories.set') && (
               <Button
                 leftSection={<IconPlugConnected size={16} aria-hidden />}
-                onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
+                onClick={() => setEditing(createDirectorySettings(rows.map(({ settings }) => settings)))}
               >
                 {t('directories.connect')}
               </Button>

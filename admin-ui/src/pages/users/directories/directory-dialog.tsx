@@ -138,7 +138,8 @@ function TestResult({
     <Stack gap="xs">
       {test.servers.map(({ server, finding, detail }) => {
         const outcome = finding === 'sign-in' && !user && !cloud ? 'needs-user' : finding;
-        const tone = finding === 'well' ? 'good' : outcome === 'needs-user' ? 'calm' : 'bad';
+        const failureTone = outcome === 'needs-user' ? 'calm' : 'bad';
+        const tone = finding === 'well' ? 'good' : failureTone;
         return (
           <Notice key={server} tone={tone} title={server}>
             {cloud && isCloudFinding(outcome)

@@ -1,6 +1,6 @@
 /**
  * One directory: its status, the reasons for any halt, and its actions. Syncing halts when a change needs confirmation. `silent`
- * means that the directory is unreachable.
+ * means that the directory is unreachable, and `well` that it is healthy.
  */
 import { Button } from '@mantine/core';
 import type { TFunction } from 'i18next';
@@ -25,7 +25,7 @@ type State = 'new' | DirectoryRow['condition']['kind'];
 const TONES: Readonly<Record<State, Tone>> = { new: 'warn', well: 'good', silent: 'warn', halted: 'bad' };
 
 /** A directory is not read until it has been confirmed, so until then its condition may be stale. */
-const directoryState = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
+const getDirectoryState = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
 
 const describeSource = ({ servers, cloud }: DirectoryRow['settings'], t: TFunction): string =>
   cloud
@@ -51,7 +51,7 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
   },
   {
     label: t('list.state'),
-    value: (row) => t(`directories.state.${directoryState(row)}`),
+    value: (row) => t(`directories.state.${getDirectoryState(row)}`),
     render: (row) => <DirectoryState row={row} />,
     filter: true,
   },
@@ -61,7 +61,7 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
 function DirectoryState({ row }: { row: DirectoryRow }) {
   const { t } = useTranslation();
   const { condition } = row;
-  const state = directoryState(row);
+  const state = getDirectoryState(row);
   return (
     <>
       <StatusBadge tone={TONES[state]}>{t(`directories.state.${state}`)}</StatusBadge>
@@ -87,11 +87,13 @@ function DirectoryState({ row }: { row: DirectoryRow }) {
   );
 }
 
+const SYNC_LABEL_KEYS = { new: 'first', halted: 'letThrough', well: 'sync', silent: 'sync' } as const;
+
 export function DirectoryActions({ row, onPreview, onChange, onRemove }: DirectoryActionsProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const state = directoryState(row);
-  const syncLabel = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
+  const state = getDirectoryState(row);
+  const syncLabel = SYNC_LABEL_KEYS[state];
   const { name } = row.settings;
   return (
     <>

@@ -34,11 +34,11 @@ interface ImportDialogProps {
 export function ImportDialog({ seats = false, directoryData, onClose }: ImportDialogProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const canKeepList = can('directory.remove'); // The lists belong to the whole gateway.
+  const canManageLists = can('directory.remove'); // The lists belong to the whole gateway.
   const [file, setFile] = useState<File | null>(null);
   const [options, setOptions] = useState<ImportOptions>({
     seats,
-    forRules: canKeepList,
+    forRules: canManageLists,
     list: '',
     isPartial: seats,
     encoding: null,
@@ -49,12 +49,12 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
   const form = useForm({ confirmed: false, keys: 'later' as KeyChoice, reason: '' });
   const { confirmed, keys } = form.values;
   const reason = form.values.reason.trim();
-  const content = useMemo(() => {
+  const readContent = useMemo(() => {
     let base64: Promise<string> | undefined;
     if (file) return () => (base64 ??= gzipAsBase64(file));
     return directoryData ? async () => directoryData.base64 : null;
   }, [file, directoryData]);
-  const { preview, latest, error, isReading } = usePreview(content, options);
+  const { preview, latest, error, isReading } = usePreview(readContent, options);
   const change = (next: Partial<ImportOptions>): void => {
     setOptions({ ...options, ...next });
     form.setValues({ confirmed: false });
@@ -62,7 +62,7 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
   const importFile = async () =>
     api.directory.import.mutate({
       ...options,
-      base64: (await content?.()) ?? '',
+      base64: (await readContent?.()) ?? '',
       allRows: true,
       confirmed,
       reason,
@@ -96,7 +96,7 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
         />
       )}
       {!directoryData &&
-        canKeepList &&
+        canManageLists &&
         (['seats', 'forRules'] as const).map((choice) => (
           <Checkbox
             key={choice}
@@ -113,7 +113,9 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
           data={KEY_CHOICES.map((value) => ({ value, label: t(`userImport.keys.${value}`) }))}
         />
       )}
-      {content && options.forRules && <ListOptions list={latest?.list} options={options} onChange={change} />}
+      {readContent && options.forRules && (
+        <ListOptions list={latest?.list} options={options} onChange={change} />
+      )}
       {latest && <FileOptions preview={latest} options={options} onChange={change} />}
       {latest && <ColumnMapping preview={latest} options={options} onChange={change} />}
       {isReading && <Hint role="status">{t('userImport.reading')}</Hint>}
@@ -132,7 +134,7 @@ export function ImportDialog({ seats = false, directoryData, onClose }: ImportDi
   );
 }
 
-type Content = () => Promise<string>;
+type ContentReader = () => Promise<string>;
 
 let previewCounter = 0;
 
@@ -140,9 +142,9 @@ let previewCounter = 0;
  * Requests one preview at a time, because a large file keeps the server busy. `latest` outlasts an error, so that the
  * choice that caused it can be undone.
  */
-function usePreview(content: Content | null, options: ImportOptions) {
+function usePreview(content: ContentReader | null, options: ImportOptions) {
   const [request, setRequest] = useState({ content, options, id: ++previewCounter });
-  const [latest, setLatest] = useState<{ content: Content; preview: FileImport } | null>(null);
+  const [latest, setLatest] = useState<{ content: ContentReader; preview: FileImport } | null>(null);
   const query = useQuery({
     queryKey: previewKey(trpc.directory.preview, request.id),
     async queryFn() {

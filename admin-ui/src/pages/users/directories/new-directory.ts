@@ -64,7 +64,7 @@ export function isComplete({ name, servers, cloud }: DirectorySettings, isNew: b
 }
 
 /** A second directory must not replace the lists of the first one. */
-export function newDirectory(others: readonly DirectorySettings[]): DirectorySettings {
+export function createDirectorySettings(others: readonly DirectorySettings[]): DirectorySettings {
   const usedNames = new Set(
     others
       .flatMap(({ peopleList, groupsList }) => [peopleList, groupsList])

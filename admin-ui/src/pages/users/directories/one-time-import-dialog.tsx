@@ -10,8 +10,8 @@ import { useForm } from '#ui/components/use-form.ts';
 import { BindStep, ServerStep, type StepProps, UsersStep } from './directory-steps.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 import { SampleList } from './import-preview.tsx';
-import { isLdapUrl, newDirectory } from './new-directory.ts';
-import { Published } from './sync-dialog.tsx';
+import { createDirectorySettings, isLdapUrl } from './new-directory.ts';
+import { PublishedCertificates } from './sync-dialog.tsx';
 
 const PURPOSES = ['people', 'groups', 'certificates', 'outlook'] as const;
 type Purpose = (typeof PURPOSES)[number];
@@ -20,7 +20,7 @@ type PendingWrite = { request: Parameters<typeof api.directory.certificates.muta
 
 export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const form = useForm(newDirectory([]));
+  const form = useForm(createDirectorySettings([]));
   const draft = form.values;
   const [result, setResult] = useState<Awaited<ReturnType<typeof lookUp>>>();
   const [purpose, setPurpose] = useState<Purpose>('people');
@@ -81,7 +81,11 @@ function WriteDialog({ request, preview, onClose }: PendingWrite & { onClose(): 
       onClose={onClose}
       onConfirm={write}
     >
-      {refused ? <SampleList title={t('once.refused')} {...refused} /> : <Published published={preview} />}
+      {refused ? (
+        <SampleList title={t('once.refused')} {...refused} />
+      ) : (
+        <PublishedCertificates published={preview} />
+      )}
     </ReasonDialog>
   );
 }

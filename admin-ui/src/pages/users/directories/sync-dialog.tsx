@@ -90,7 +90,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
             )}
             {seats && <Seats seats={seats} />}
             {certificates && <Certificates certificates={certificates} />}
-            {published && <Published published={published} />}
+            {published && <PublishedCertificates published={published} />}
             {halts.length > 0 && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
           </Stack>
         )}
@@ -138,7 +138,7 @@ function Certificates({ certificates }: { certificates: ClientCertificatesPrevie
   );
 }
 
-export function Published({ published }: { published: PublishedPreview }) {
+export function PublishedCertificates({ published }: { published: PublishedPreview }) {
   const { t } = useTranslation();
   return (
     <>

@@ -90,7 +90,7 @@ export const approvalsRouter = router({
     .mutation(forwardTo((services) => services.approvals.setProtection)),
 
   /**
-   * Makes the call that the caller's approved request has stored, with all the checks of that call. With `asApprover`,
+   * Replays the call stored with the caller's approved request, including its checks. With `asApprover`,
    * the caller is the one who approved it, and the call is made in the requester's name and with the requester's rights.
    */
   carryOut: change({ access: 'approver', scope: 'organisation', discloses: 'nothing', tokens: false })

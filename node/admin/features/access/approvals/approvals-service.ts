@@ -21,9 +21,9 @@ import {
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
-  gatewayApprovers,
   getOperatorRights,
   hasOwnCredentials,
+  listGatewayApprovers,
 } from '#node/admin/server/api/operator-rights.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
@@ -38,6 +38,7 @@ export interface ApprovalRow {
   readonly askedBy: string;
   readonly askedAtMs: number;
   readonly reason: string;
+  /** When the request expires. */
   readonly untilMs: number;
   /** `ended`: expired. `approved`: the requester can now perform the action. */
   readonly state: 'waiting' | 'approved' | 'declined' | 'used' | 'ended';
@@ -65,7 +66,7 @@ export interface ApprovalPolicyState {
 
 export interface Viewer {
   readonly actor: string;
-  /** The actions that the viewer may perform. */
+  /** The kinds of action that the viewer may perform, and therefore approve. */
   readonly acts: readonly ApprovableAction[];
   /** If false, the viewer sees only requests that they made or could approve. */
   readonly canViewAll: boolean;
@@ -81,7 +82,7 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
   const { approvals } = deps.models;
   const countApprovers = (): Record<string, number> => {
     // For the actions of earlier releases, a script may add two operators and require approval at once.
-    const approvableActions = gatewayApprovers(deps.models).flatMap((operator) =>
+    const approvableActions = listGatewayApprovers(deps.models).flatMap((operator) =>
       access
         .approvableActions(access.allowedProcedures(getOperatorRights(deps.models, operator)))
         .filter((act) => !isAccessAction(act) || hasOwnCredentials(deps.models, operator)),
@@ -91,23 +92,23 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
     );
   };
   /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
-  async function replacePolicy(acts: ApprovalPolicy, by: Actor): Promise<void> {
+  async function replacePolicy(policy: ApprovalPolicy, by: Actor): Promise<void> {
     const counts = countApprovers();
-    const required = requiredActions(acts);
+    const required = requiredActions(policy);
     const added = required.filter((act) => !approvals.isRequiredFor(act));
     const approverCount = Math.min(...added.map((act) => counts[act] ?? 0));
-    const command = { type: 'DemandConsent' as const, acts, persons: approverCount, at: by.atMs };
+    const command = { type: 'DemandConsent' as const, acts: policy, approverCount, at: by.atMs };
     const savePolicy = async (): Promise<void> => {
       await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
     };
     const relaxed = approvals.demandedFor.filter((act) => !required.includes(act));
-    const disablesProtection = approvals.protectsContent && !acts.includes('all');
+    const disablesProtection = approvals.protectsContent && !policy.includes('all');
     if (relaxed.length === 0 && !disablesProtection) return savePolicy();
     const about = {
       ...(disablesProtection && { protection: 'off' }),
       acts: (disablesProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
     };
-    const action = { act: 'end-consent', about, exactly: { acts } } as const;
+    const action = { act: 'end-consent', about, boundInput: { acts: policy } } as const;
     if (by.actor !== 'cli') return withApproval(deps, action, by, savePolicy);
     return disablesProtection || relaxed.some(isAccessAction)
       ? withoutApproval(deps, action, by, savePolicy)
@@ -117,21 +118,21 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
     /** Open requests first, then the most recent closed ones. */
     async list(viewer: Viewer): Promise<readonly ApprovalRow[]> {
       const nowMs = deps.nowMs();
-      const isVisible = ({ facts, organisation }: KnownApproval): boolean =>
+      const isVisible = ({ details, organisation }: KnownApproval): boolean =>
         (viewer.organisation ?? organisation) === organisation &&
         (viewer.canViewAll ||
-          [facts.by, accountableActor(facts.by)].includes(viewer.actor) ||
-          canApprove(facts, viewer.acts));
-      const open = approvals.open(nowMs).filter(isVisible);
+          [details.by, accountableActor(details.by)].includes(viewer.actor) ||
+          canApprove(details, viewer.acts));
+      const open = approvals.listOpen(nowMs).filter(isVisible);
       const closed = [...approvals.all()]
         .filter((item) => !isOpen(item, nowMs) && isVisible(item))
         .slice(-CLOSED_ROWS_MAX);
       return [...open.reverse(), ...closed.reverse()].map((approval) => {
-        const isOwn = accountableActor(approval.facts.by) === accountableActor(viewer.actor);
+        const isOwn = accountableActor(approval.details.by) === accountableActor(viewer.actor);
         const isOperator = viewer.actor.startsWith('operator/');
         return {
           ...toApprovalRow(approval, nowMs),
-          mayApprove: isOperator && !isOwn && canApprove(approval.facts, viewer.acts),
+          mayApprove: isOperator && !isOwn && canApprove(approval.details, viewer.acts),
           isOwn,
         };
       });
@@ -146,9 +147,9 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
       by: Actor,
     ) {
       const candidates = approvals
-        .open(by.atMs)
+        .listOpen(by.atMs)
         .filter((item) => (organisation ?? item.organisation) === item.organisation)
-        .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
+        .map(({ details }) => ({ id: details.approvalId, recipients: [] }));
       const resolved = resolveShortId(id, candidates, 'approvals.noPendingRequest');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
       const command = { type, by: by.actor, acts, at: by.atMs };
@@ -180,20 +181,20 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
 }
 
 function toApprovalRow(approval: KnownApproval, nowMs: number): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
-  const { facts, status, askedAt, reason, decision, organisation } = approval;
+  const { details, status, askedAt, reason, decision, organisation } = approval;
   const isExpired = !isOpen(approval, nowMs) && (status === 'asked' || status === 'approved');
   const currentState = status === 'asked' ? 'waiting' : status;
   return {
-    id: facts.approvalId,
-    act: facts.act,
+    id: details.approvalId,
+    act: details.act,
     ...(organisation !== null && { organisation }),
-    about: facts.about,
-    askedBy: facts.by,
+    about: details.about,
+    askedBy: details.by,
     askedAtMs: askedAt,
     reason,
-    untilMs: facts.until,
+    untilMs: details.until,
     state: isExpired ? 'ended' : currentState,
     decision,
-    ...(facts.call && facts.by.startsWith('operator/') && { isStored: true }),
+    ...(details.call && details.by.startsWith('operator/') && { isStored: true }),
   };
 }

@@ -50,8 +50,8 @@ export function createGuardService(deps: ServiceDeps) {
         return withoutApproval(deps, action, by, run);
       if ((action.about.change ?? '').length > CHANGE_CHARS_MAX)
         throw new AdminRefusal('not-allowed', 'approvals.tooLargeToReview');
-      const inputDigest = await keyedDigest(action.exactly);
-      return withApproval(deps, { ...action, exactly: inputDigest }, by, run);
+      const inputDigest = await keyedDigest(action.boundInput);
+      return withApproval(deps, { ...action, boundInput: inputDigest }, by, run);
     },
     withoutApproval: <T>(action: GuardedAction, by: Actor, run: () => Promise<T>): Promise<T> =>
       withoutApproval(deps, action, by, run),
@@ -62,23 +62,29 @@ export function createGuardService(deps: ServiceDeps) {
     async getApprovedCall(id: string, actor: string, asApprover = false): Promise<ApprovedCall> {
       await awaitReadModels(deps).catch(throwRefusal);
       const callerRequests = approvals
-        .open(deps.nowMs())
-        .filter(({ facts, decision }) => (asApprover ? decision?.by : facts.by) === actor);
+        .listOpen(deps.nowMs())
+        .filter(({ details, decision }) => (asApprover ? decision?.by : details.by) === actor);
       const candidates = callerRequests.map((approval) => ({
-        id: approval.facts.approvalId,
+        id: approval.details.approvalId,
         recipients: [],
       }));
       const resolved = resolveShortId(id, candidates, 'approvals.noOwnRequest');
-      const { status, facts, reason } = callerRequests.find((item) => item.facts.approvalId === resolved.id)!;
+      const { status, details, reason } = callerRequests.find(
+        (item) => item.details.approvalId === resolved.id,
+      )!;
       if (status !== 'approved') throw new AdminRefusal('needs-consent', 'approvals.notApprovedYet');
-      if (!facts.call) throw new AdminRefusal('not-allowed', 'approvals.repeatAction');
-      if (asApprover && GATEWAY_LOCAL_ACTIONS.includes(facts.act) && deps.models.gateways.members.length > 0)
+      if (!details.call) throw new AdminRefusal('not-allowed', 'approvals.repeatAction');
+      if (
+        asApprover &&
+        GATEWAY_LOCAL_ACTIONS.includes(details.act) &&
+        deps.models.gateways.members.length > 0
+      )
         throw new AdminRefusal('not-allowed', 'approvals.requesterMustApply');
-      const input = JSON.parse(facts.call.input) as object;
+      const input = JSON.parse(details.call.input) as object;
       return {
-        procedure: facts.call.procedure,
+        procedure: details.call.procedure,
         input: reason === '' ? input : { ...input, reason },
-        requester: facts.by,
+        requester: details.by,
       };
     },
   };
@@ -93,7 +99,7 @@ export function createAccessAlertSource(
   access: AccessRules,
 ): AlertSource {
   const exposingActions = new Set<string | undefined>(access.procedures.map(exposedAction));
-  function isReported({ facts: { act, about }, decision }: KnownApproval): boolean {
+  function isReported({ details: { act, about }, decision }: KnownApproval): boolean {
     if (act === 'end-consent') return (about.acts ?? '').split(', ').some(isAccessAction);
     if (!decision) return true;
     // Reviewing the quarantine is daily work, whose alerts would hide the others. Turning previews on is reported.
@@ -104,17 +110,17 @@ export function createAccessAlertSource(
     const recent = [...approvals.all()]
       .filter((approval) => nowMs - (approval.usedAtMs ?? 0) < ALERT_DURATION_MS && isReported(approval))
       .sort((a, b) => (b.usedAtMs ?? 0) - (a.usedAtMs ?? 0));
-    const groups = Map.groupBy(recent, ({ facts }) => `${accountableActor(facts.by)} ${facts.act}`);
+    const groups = Map.groupBy(recent, ({ details }) => `${accountableActor(details.by)} ${details.act}`);
     return [...groups.values()].map((group) => {
-      const { facts, decision } = group[0]!;
+      const { details, decision } = group[0]!;
       return createAlert('amber', 'content-access-changed', {
-        name: facts.approvalId.slice(0, 8), // A further use raises a new alert.
-        operator: accountableActor(facts.by).replace('operator/', ''),
+        name: details.approvalId.slice(0, 8), // A further use raises a new alert.
+        operator: accountableActor(details.by).replace('operator/', ''),
         approver: decision?.by.replace('operator/', '') ?? '',
-        act: facts.act,
-        action: texts.guardedAct[facts.act] ?? facts.act,
+        act: details.act,
+        action: texts.guardedAct[details.act] ?? details.act,
         count: group.length,
-        ...(!decision && { context: facts.act === 'stop-encryption' ? 'urgent' : 'host' }),
+        ...(!decision && { context: details.act === 'stop-encryption' ? 'urgent' : 'host' }),
       });
     });
   };

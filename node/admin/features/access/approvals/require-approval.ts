@@ -2,8 +2,8 @@
  * Runs a guarded action if the policy needs no approval for it, or if another operator has approved exactly this
  * action.
  *
- *     return withApproval(deps, { act: 'export-private-key', about: { key: id }, exactly: { id, format } }, by, () =>
- *       exportIt(),
+ *     return withApproval(deps, { act: 'export-private-key', about: { key: id }, boundInput: { id, format } }, by, () =>
+ *       exportKey(),
  *     );
  *
  * Without an approval, the first call records a request and fails with `needs-consent`. After approval, the same call
@@ -31,7 +31,7 @@ import {
 import { loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 
 const UNDO_FORMAT = findLogFormat({ kind: 'ApprovalUseUndone', schema: 1 }) ?? 1;
-const EVENTS_MAX = 1000;
+const SCANNED_EVENTS_MAX = 1000;
 /** Streams that are written merely by signing in and viewing pages. */
 const INCIDENTAL_STREAM = /^(?:operator-session|disclosure)\//;
 
@@ -40,8 +40,8 @@ export interface GuardedAction {
   /** Shown to the approver; each key has a label in `approvals.about`. Stored in the event log, so it must hold no secrets. */
   readonly about: Readonly<Record<string, string>>;
   /** Any other input that determines the action. Only its digest is recorded. */
-  readonly exactly?: unknown;
-  /** Supplies `about.change` for a new request. It is not part of the digest, so `exactly` must determine it. */
+  readonly boundInput?: unknown;
+  /** Supplies `about.change` for a new request. It is not part of the digest, so `boundInput` must determine it. */
   readonly describeChange?: () => string;
   /** Stored with the request, for `approvals.carryOut`. */
   readonly call?: { readonly procedure: string; readonly input: string } | undefined;
@@ -93,11 +93,11 @@ export async function requestApproval(
   }
   const digest = actionDigest(action);
   const ownRequests = approvals
-    .open(by.atMs)
-    .filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
+    .listOpen(by.atMs)
+    .filter(({ details }) => details.by === by.actor && details.digest === digest);
   const approved = ownRequests.find(({ status }) => status === 'approved');
-  if (approved) return approved.facts.approvalId;
-  const approvalId = ownRequests[0]?.facts.approvalId ?? randomUUID();
+  if (approved) return approved.details.approvalId;
+  const approvalId = ownRequests[0]?.details.approvalId ?? randomUUID();
   if (ownRequests.length === 0) {
     const about = { ...action.about, ...(describeChange && { change: describeChange() }) };
     const command = { type: 'AskApproval', approvalId, act, about, digest, call, by: by.actor } as const;
@@ -109,8 +109,10 @@ export async function requestApproval(
   });
 }
 
-function actionDigest({ act, about, exactly }: GuardedAction): string {
-  return createHash('sha256').update(canonicalJson({ act, about, exactly })).digest('hex');
+/** The digest is stored with the request, so the keys of the hashed object must not change. */
+function actionDigest(action: GuardedAction): string {
+  const json = canonicalJson({ act: action.act, about: action.about, exactly: action.boundInput });
+  return createHash('sha256').update(json).digest('hex');
 }
 
 interface ApproverCredentials {
@@ -164,9 +166,9 @@ async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor)
   if ((await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM)) < UNDO_FORMAT) return;
   const stream = approvalStream(approvalId);
   const useEvent = (await ledger.readStream(stream)).at(-1)!;
-  const laterEvents = await ledger.read(useEvent.position + 1n, EVENTS_MAX);
+  const laterEvents = await ledger.read(useEvent.position + 1n, SCANNED_EVENTS_MAX);
   const mayBePartlyDone =
-    laterEvents.length === EVENTS_MAX ||
+    laterEvents.length === SCANNED_EVENTS_MAX ||
     laterEvents.some((event) => event.actor === by.actor && !INCIDENTAL_STREAM.test(event.stream));
   if (mayBePartlyDone) return;
   await perform(deps, approvalDecider, stream, { type: 'UndoUse', by: by.actor }, metaForStep(by, 'undo'));

@@ -30,7 +30,7 @@ export interface Credentials {
   readonly password?: string | undefined;
   /** An authenticator app code or a recovery code. */
   readonly code?: string | undefined;
-  /** `told` is the browser's response, in the format that `node/platform/auth/passkey.ts` parses (legacy name). */
+  /** `told` is the browser's WebAuthn response, as parsed by `node/platform/auth/passkey.ts` (legacy name). */
   readonly passkey?: { readonly challenge: string; readonly told: string } | undefined; // legacy name
 }
 
@@ -82,13 +82,13 @@ export class Authenticator {
     purpose: Purpose = 'sign-in',
   ): Promise<AuthenticationResult> {
     if (credentials.password === undefined) return this.#passkeyOnlySignIn(credentials, address);
-    const firstFactor = await this.password(credentials.name ?? '', credentials.password, address);
+    const firstFactor = await this.verifyPassword(credentials.name ?? '', credentials.password, address);
     return firstFactor.kind === 'proven'
       ? this.verifySecondFactor(firstFactor, credentials, address, purpose)
       : firstFactor;
   }
 
-  async password(name: string, password: string, address: string): Promise<AuthenticationResult> {
+  async verifyPassword(name: string, password: string, address: string): Promise<AuthenticationResult> {
     const { models, nowMs } = this.#deps;
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
@@ -101,7 +101,7 @@ export class Authenticator {
     const account = storedAccount?.enabled === true ? storedAccount : null;
     const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
     if (!account || !isCorrect) return this.#fail('wrong', address);
-    this.#passwordLockout.succeeded(lockoutKey, address);
+    this.#passwordLockout.recordSuccess(lockoutKey, address);
     if (isBreakGlass) return { kind: 'proven', account, method: 'break-glass' };
     if (models.signIn.getSubject(name) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'password' };
@@ -160,7 +160,7 @@ export class Authenticator {
     const { signIn } = this.#deps.models;
     const claim = passkey && readAssertionClaims(passkey.told); // legacy name
     const id = claim?.isVerified
-      ? signIn.findOperator((factors) => factors.passkeys.some((p) => p.id === claim.id))
+      ? signIn.findOperator((factors) => factors.passkeys.some((registered) => registered.id === claim.id))
       : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.findAccount(id) : null;
     if (!passkey || !account?.enabled || !(await this.#verifyPasskey(account.id, passkey))) {
@@ -197,8 +197,8 @@ export class Authenticator {
       : await this.#useRecoveryCode(operator, code);
     if (result === null) return this.#fail('wrong-second-step', address, operator);
     // A correct but reserved code does not count as an attempt. It clears no failures, so guessing stays slow.
-    if (typeof result === 'string') this.#codeLockout.succeeded(operator, address);
-    else this.#codeLockout.withdraw(operator, address, at);
+    if (typeof result === 'string') this.#codeLockout.recordSuccess(operator, address);
+    else this.#codeLockout.undoAttempt(operator, address, at);
     return result;
   }
 
@@ -211,7 +211,7 @@ export class Authenticator {
   ): Promise<CodeResult | null> {
     const { codes, outbox, nowMs } = this.#deps;
     const at = nowMs();
-    const step = findTotpStep(await openSecret(this.#deps, secret), code, codes.usedStep(operator), at);
+    const step = findTotpStep(await openSecret(this.#deps, secret), code, codes.lastUsedStep(operator), at);
     if (step === null) return null;
     const command = { type: 'UseAppCode', secret, step, at } as const;
     if (writable && !mayBePartitioned) return (await this.#markUsed(operator, command)) ? 'app' : null;

@@ -31,12 +31,12 @@ type Claim =
 interface ClaimDeps extends Pick<SignInDeps, 'models' | 'nowMs'> {
   readonly cluster: Pick<ClusterPort, 'view'>;
   /** Sends requests to the other gateways. */
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 export type CodeClaims = ReturnType<typeof createCodeClaims>;
 
-export function createCodeClaims({ models, nowMs, cluster, others }: ClaimDeps, store: LocalStore) {
+export function createCodeClaims({ models, nowMs, cluster, peerProxy }: ClaimDeps, store: LocalStore) {
   const lastSteps = new Map(storedSchema.safeParse(store.load()).data ?? []);
   const lastUsedStep = (operator: string): number =>
     Math.max(lastSteps.get(operator) ?? 0, models.signIn.getCredentials(operator).app?.usedStep ?? 0);
@@ -47,16 +47,18 @@ export function createCodeClaims({ models, nowMs, cluster, others }: ClaimDeps, 
   }
   return {
     /** The newest step that this gateway knows to be used. */
-    usedStep: lastUsedStep,
+    lastUsedStep,
     /** Marks the step as used on this gateway, whoever owns it. */
     claimLocally,
     /** Claims the step from the gateway that owns it. */
     async claim(operator: string, step: number): Promise<Claim> {
       const view = await cluster.view().catch(throwRefusal);
-      const owner = stepOwner(view, step);
+      const owner = getStepOwner(view, step);
       if (owner.node === view.self) return claimLocally(operator, step);
       const isDown = view.quorum && !owner.alive;
-      const response = isDown ? null : await sendRequest(others, owner.node, CLAIM_CODE, { operator, step });
+      const response = isDown
+        ? null
+        : await sendRequest(peerProxy, owner.node, CLAIM_CODE, { operator, step });
       const kind = response?.kind;
       if (kind === 'granted') return claimLocally(operator, step);
       if (kind === 'used') return { kind };
@@ -75,7 +77,7 @@ export function createCodeClaims({ models, nowMs, cluster, others }: ClaimDeps, 
 }
 
 /** Steps are assigned round-robin, in the order of the node IDs. */
-function stepOwner({ members, self }: ClusterView, step: number): { node: string; alive: boolean } {
+function getStepOwner({ members, self }: ClusterView, step: number): { node: string; alive: boolean } {
   const gateways = members
     .filter(({ role }) => role !== 'witness')
     .sort((a, b) => (a.node < b.node ? -1 : 1));
@@ -84,7 +86,7 @@ function stepOwner({ members, self }: ClusterView, step: number): { node: string
 
 function nextUsableStep(view: ClusterView, from: number, unreachable: string): number {
   const isUsable = (step: number): boolean => {
-    const { node, alive } = stepOwner(view, step);
+    const { node, alive } = getStepOwner(view, step);
     return node === view.self || (view.quorum && alive && node !== unreachable);
   };
   return view.members.map((_, index) => from + index).find(isUsable) ?? from;

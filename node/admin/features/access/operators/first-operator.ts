@@ -56,8 +56,8 @@ export async function ensureFirstOperator(
     );
   await enablePublicRoots(ledger, atMs);
   if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
-    const command = { value: NEW_WEBMAIL_POLICY, at: atMs };
-    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, command, createMeta());
+    const setWebmailPolicy = { value: NEW_WEBMAIL_POLICY, at: atMs };
+    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, setWebmailPolicy, createMeta());
     const setPdfPolicy = { value: NEW_PDF_POLICY, at: atMs };
     await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, createMeta());
     const setContactSettings = { value: contactSettingsSchema.parse({}), at: atMs };

@@ -41,7 +41,7 @@ export type Claims = Readonly<Record<string, unknown>>;
 export interface ProviderUser {
   readonly subject: string;
   /** When the user last authenticated at the provider; 0 if it does not say. */
-  readonly provenAtMs: number;
+  readonly authenticatedAtMs: number;
   readonly claims: Claims;
   readonly hasRolesInIdToken: boolean;
   readonly refreshToken: string | null;
@@ -148,7 +148,7 @@ export async function completeAuthorization(
   const userInfo = needsUserInfo ? await loadUserInfo(configuration, tokens.access_token, token.sub) : {};
   return {
     subject: token.sub,
-    provenAtMs: (token.auth_time ?? 0) * 1000,
+    authenticatedAtMs: (token.auth_time ?? 0) * 1000,
     claims: { ...token, ...userInfo, acr: token.acr, amr: token.amr },
     hasRolesInIdToken,
     refreshToken: tokens.refresh_token ?? null,
@@ -157,20 +157,20 @@ export async function completeAuthorization(
 }
 
 /**
- * Core §12. `claims` is a step of its own, so that the caller has the new refresh token even if it fails. It resolves to
+ * Core §12. `loadClaims` is a separate step, so that the caller has the new refresh token even if it fails. It resolves to
  * null if roles are assigned locally, or if the response does not reveal them.
  */
-export async function refresh(
+export async function refreshGrant(
   configuration: Configuration,
   { rolesClaim }: Provider,
   { subject, hasRolesInIdToken, scope }: Grant,
   refreshToken: string,
-): Promise<{ refreshToken: string | undefined; claims(): Promise<Claims | null> }> {
+): Promise<{ refreshToken: string | undefined; loadClaims(): Promise<Claims | null> }> {
   const oidc = await import('openid-client');
   const tokens = await oidc.refreshTokenGrant(configuration, refreshToken, scope ? { scope } : {});
   const token = tokens.claims();
   if (token && token.sub !== subject) throw new Error('the new ID token is for another subject');
-  async function claims(): Promise<Claims | null> {
+  async function loadClaims(): Promise<Claims | null> {
     if (rolesClaim === '') return null;
     if (token && hasRoleClaim(token, rolesClaim)) return token;
     const userInfo = loadUserInfo(configuration, tokens.access_token, subject);
@@ -179,7 +179,7 @@ export async function refresh(
     const userInfoClaims = await userInfo.catch(() => ({}));
     return token || hasRoleClaim(userInfoClaims, rolesClaim) ? userInfoClaims : null;
   }
-  return { refreshToken: tokens.refresh_token, claims };
+  return { refreshToken: tokens.refresh_token, loadClaims };
 }
 
 async function loadUserInfo(

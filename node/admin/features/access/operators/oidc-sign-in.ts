@@ -31,6 +31,7 @@ import { systemActor } from './sign-in-deps.ts';
 const FAILED = { kind: 'failed' } as const;
 
 type BeginResult =
+  /** Redirect the browser to `url`. */
   | { readonly kind: 'go'; readonly url: string; readonly state: string; readonly ticket: string }
   /** The provider is not configured for this origin of the admin UI. */
   | { readonly kind: 'other-page' }
@@ -40,7 +41,7 @@ type FinishResult =
   | {
       readonly kind: 'found';
       readonly account: Account;
-      readonly provenAtMs: number;
+      readonly authenticatedAtMs: number;
       /** The provider cannot re-authenticate the operator. */
       readonly needsLocalFactor: boolean;
       /** The ID of the session that is re-authenticated; null for a new sign-in. */
@@ -98,8 +99,8 @@ export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService)
           throw new Error('the sign-in was not started here, or has expired');
         const configuration = await getConfiguration(provider);
         const providerUser = await completeAuthorization(configuration, provider, query, pendingSignIn);
-        lockout.succeeded(toNetworkKey(address), address);
-        const { subject, provenAtMs, claims } = providerUser;
+        lockout.recordSuccess(toNetworkKey(address), address);
+        const { subject, authenticatedAtMs, claims } = providerUser;
         if (!meetsAuthRequirements(provider, providerUser)) {
           const { acr, amr } = claims;
           deps.log.warn({ address, subject, why: 'weak-authentication', acr, amr }, 'sign-in failed');
@@ -113,8 +114,8 @@ export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService)
           return 'subject' in match ? match : { kind: match.kind };
         }
         await recordGrant(deps, provider, match.account.id, providerUser);
-        const needsLocalFactor = provenAtMs === 0 && !reportsAuthTime(configuration.serverMetadata());
-        return { ...match, provenAtMs, needsLocalFactor, confirms: pendingSignIn.confirms };
+        const needsLocalFactor = authenticatedAtMs === 0 && !reportsAuthTime(configuration.serverMetadata());
+        return { ...match, authenticatedAtMs, needsLocalFactor, confirms: pendingSignIn.confirms };
       } catch (error) {
         return logFailure(error);
       }

@@ -35,7 +35,8 @@ export function createOidcTransport(
     async fetch(url, request) {
       if (request.method !== 'POST') return send(deps, trust, url, request); // Only token requests are posted.
       const rejections: Response[] = [];
-      for (const method of new Set([lastAccepted ?? [], methods].flat())) {
+      const preferredFirst = new Set(lastAccepted === undefined ? methods : [lastAccepted, ...methods]);
+      for (const method of preferredFirst) {
         const response = await send(deps, trust, url, withMethod(method, request));
         // With this header, the library would not read the error description from the body.
         response.headers.delete('www-authenticate');
@@ -57,7 +58,7 @@ async function rejectsClient(response: Response): Promise<boolean> {
 
 async function send(
   { fetch }: SignInDeps,
-  trust: string,
+  trustedCas: string,
   url: string,
   { method, headers, body }: OidcRequest,
 ): Promise<Response> {
@@ -68,7 +69,7 @@ async function send(
     method: method === 'POST' ? 'POST' : 'GET',
     redirects: method === 'POST' ? 'none' : 'no-downgrade', // A token request may carry the client secret in its body.
     body: body ? Buffer.from(String(body)) : undefined,
-    trust: trust || undefined,
+    trust: trustedCas || undefined,
   });
   if (result.kind === 'refused')
     throw new Error(`${result.detail}; a private address requires fetch.allowPrivate`);

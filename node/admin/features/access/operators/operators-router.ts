@@ -21,7 +21,7 @@ import { revokeOperatorTokens } from './revoke-tokens.ts';
 const id = nameInput('punctuation', 64);
 const roles = z.array(z.enum(ROLES)).max(ROLES.length);
 const CUSTOM_ROLES_MAX = 20; // More than the number of permission areas.
-const ownRoles = z.array(line(40)).max(CUSTOM_ROLES_MAX).optional();
+const customRoleNames = z.array(line(40)).max(CUSTOM_ROLES_MAX).optional();
 
 export const operatorsRouter = router({
   list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
@@ -42,7 +42,7 @@ export const operatorsRouter = router({
         id,
         name: line(200),
         roles,
-        ownRoles,
+        ownRoles: customRoleNames,
         organisation: organisationName.optional(),
         reason: optionalReason,
       }),
@@ -75,7 +75,7 @@ export const operatorsRouter = router({
     dangerous: true,
     exposes: 'change-operators',
   })
-    .input(z.strictObject({ id, roles, ownRoles, reason }))
+    .input(z.strictObject({ id, roles, ownRoles: customRoleNames, reason }))
     .mutation(forwardTo((services) => services.operators.setRoles)),
 
   /** Also revokes the operator's API tokens. */

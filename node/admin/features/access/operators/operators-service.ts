@@ -41,7 +41,7 @@ interface NewOperator extends Pick<OperatorRow, 'id' | 'name' | 'roles' | 'ownRo
 export type OperatorsService = ReturnType<typeof createOperatorsService>;
 
 export function createOperatorsService(deps: ServiceDeps) {
-  const { operators, customRoles: roles } = deps.models;
+  const { operators, customRoles } = deps.models;
   const passwordExpiry = ({ operatorId, mustChange, createdAtMs, passwordChangedAtMs }: KnownOperator) => {
     const { signIn } = deps.models;
     const hours = signIn.settings.policy.initialPasswordHours;
@@ -60,11 +60,11 @@ export function createOperatorsService(deps: ServiceDeps) {
     };
   };
   const requireKnownRoles = (names: readonly string[] = []): void => {
-    const unknownRole = names.find((name) => !roles.all.has(name));
+    const unknownRole = names.find((name) => !customRoles.all.has(name));
     if (unknownRole === undefined) return;
     throw new AdminRefusal('unknown', 'operators.unknownRole', {
       role: unknownRole,
-      roles: [...ROLES, ...roles.all.keys()],
+      roles: [...ROLES, ...customRoles.all.keys()],
     });
   };
   const countOtherAdministrators = (id: string): number =>

@@ -11,7 +11,7 @@ import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ApiTokensProjection } from '#projections/api-tokens.ts';
 import { applyRoleClaim, ROLE_PROBLEMS } from './bind-operator.ts';
-import { createCachedDiscovery, formatOidcError, isRefusal, refresh } from './oidc-client.ts';
+import { createCachedDiscovery, formatOidcError, isRefusal, refreshGrant } from './oidc-client.ts';
 import { keepsOldRefreshTokens } from './oidc-dialect.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { openSecret, sealSecret } from './sealed-values.ts';
@@ -68,13 +68,18 @@ export function createProviderChecksJob(
     try {
       const configuration = await getConfiguration(provider);
       const current = await openSecret(deps, grant.refreshToken);
-      const { refreshToken = current, claims } = await refresh(configuration, provider, grant, current);
+      const { refreshToken = current, loadClaims } = await refreshGrant(
+        configuration,
+        provider,
+        grant,
+        current,
+      );
       const isStillValid =
         keepsOldRefreshTokens(configuration.serverMetadata()) && deps.nowMs() - grant.tokenAt < DAY_MS;
       // The provider may have invalidated the old token, so the new one is kept even if the rest fails.
       if (refreshToken !== current && !isStillValid)
         replacement = { refreshToken: await sealSecret(deps, refreshToken) };
-      const currentClaims = await claims();
+      const currentClaims = await loadClaims();
       const problem =
         currentClaims && (await applyRoleClaim(deps, operators, provider, operator, currentClaims));
       return problem

@@ -42,12 +42,12 @@ export const providerAlerts =
       const check = getProviderCheck(signIn, name);
       const deadline = signIn.getTokenDeadline(name);
       const { failure } = signIn.getProviderAccount(name);
-      const hasAccess = tokens.length > 0 || signIn.hasRunningSession(name, nowMs);
+      const hasAccess = tokens.length > 0 || signIn.hasActiveSession(name, nowMs);
       const alerts: Alert[] = [];
       if (check?.status === 'failing' && failure && hasAccess && nowMs - failure.at >= FAILURE_ALERT_MS)
         alerts.push(createAlert('amber', 'sso-check-failing', { name, reason: failure.problem }));
       const isUnchecked = check?.status === 'no-sign-in' || check?.status === 'no-refresh-token';
-      if (tokens.some(({ madeAt: createdAtMs }) => signIn.isTokenSuspended(name, createdAtMs, nowMs)))
+      if (tokens.some(({ createdAt: createdAtMs }) => signIn.isTokenSuspended(name, createdAtMs, nowMs)))
         alerts.push(createAlert('amber', 'sso-tokens-suspended', { name }));
       else if (isUnchecked && deadline !== null && tokens.length > 0)
         alerts.push(createAlert('amber', 'sso-tokens-unchecked', { name, time: formatUtc(deadline) }));

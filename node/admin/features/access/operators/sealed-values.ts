@@ -18,6 +18,7 @@ export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<s
 
 /** What a sign-in at the identity provider is checked against when the browser returns. */
 export interface OidcChecks {
+  /** The origin of the admin UI. */
   readonly page: string;
   readonly state: string;
   readonly nonce: string;

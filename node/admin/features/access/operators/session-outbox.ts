@@ -96,7 +96,9 @@ export function createSessionOutbox(deps: SignInDeps, store: LocalStore): Sessio
       });
     return sending;
   }
-  const timer = setInterval(() => void (pendingEvents.length > 0 && send()), RETRY_MS).unref();
+  const timer = setInterval(() => {
+    if (pendingEvents.length > 0) void send();
+  }, RETRY_MS).unref();
   return {
     pendingSessionEvents: () =>
       pendingEvents.filter((item): item is PendingSessionEvent => item.event.type in sessionDecider.schemas),

@@ -113,17 +113,17 @@ export const sessionRouter = router({
       const { signIn, address, caller } = ctx;
       const result = await signIn.provider.finish(input, address);
       if (result.kind !== 'found') return result;
-      const { account, provenAtMs, needsLocalFactor, confirms } = result;
+      const { account, authenticatedAtMs, needsLocalFactor, confirms } = result;
       const isSameSession = caller?.session?.id === confirms && caller.name === account.id;
       // The new session lets the operator set up a first factor.
       if (confirms === null || (isSameSession && needsLocalFactor)) {
         await replaceToken(
           ctx,
-          await signIn.open(account, 'provider', address, provenAtMs, needsLocalFactor),
+          await signIn.open(account, 'provider', address, authenticatedAtMs, needsLocalFactor),
         );
         return confirms === null ? ({ kind: 'signed-in' } as const) : ({ kind: 'needs-factor' } as const);
       }
-      if (!isSameSession || signIn.deps.nowMs() - provenAtMs > RECENT_AUTH_MS)
+      if (!isSameSession || signIn.deps.nowMs() - authenticatedAtMs > RECENT_AUTH_MS)
         return { kind: 'not-confirmed' } as const;
       await signIn.confirm(confirms, account.id, 'provider', ctx.setToken);
       return { kind: 'confirmed' } as const;
@@ -133,6 +133,7 @@ export const sessionRouter = router({
     replaceToken(ctx, null),
   ),
 
+  /** The caller's own sessions. `isThis` marks the current one. */
   list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
       const currentSession = requireOwnSession(ctx);
@@ -163,7 +164,7 @@ export const sessionRouter = router({
       // Check the actor, because another kind of caller may have the same name as an operator.
       const passwordCheck =
         by.actor === `operator/${operatorId}`
-          ? await signIn.authenticator.password(operatorId, input.current, address)
+          ? await signIn.authenticator.verifyPassword(operatorId, input.current, address)
           : null;
       if (passwordCheck?.kind !== 'proven') throw unprocessable('signIn.wrongCurrentPassword');
       if (passwordCheck.method === 'break-glass') throw unprocessable('signIn.generatedPassword');

@@ -25,9 +25,10 @@ export interface SignInDeps {
   readonly settings: {
     readonly node: string;
     readonly timeZone?: string | undefined;
+    /** Demo mode. */
     readonly tryOut?: boolean;
   };
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
   readonly models: { readonly signIn: SignInProjection };
   readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
   readonly fetch: Pick<FetchPort, 'exchange'>;
@@ -60,7 +61,7 @@ export const isWritable = async ({ ledger }: SignInDeps): Promise<boolean> =>
   (await tryEventLog(ledger.status()))?.writable === true;
 
 export async function catchUp({ ledger, feed }: SignInDeps): Promise<void> {
-  await feed.reached((await ledger.head()).position);
+  await feed.waitForPosition((await ledger.head()).position);
 }
 
 /** Executes a command and waits until the read model reflects it. Rejects with AdminRefusal if the append fails. */

@@ -28,17 +28,18 @@ import { executeOrThrow, getSignInPolicy } from './sign-in-deps.ts';
 
 export interface Factors {
   readonly appSinceMs: number | null;
+  /** `page` is the origin for which the passkey was registered. */
   readonly passkeys: readonly { id: string; name: string; page: string; sinceMs: number }[];
   /** Number of unused recovery codes. */
   readonly recoveryCodes: number;
 }
 
 export function getFactors(signIn: SignInProjection, operator: string): Factors {
-  const { app, passkeys, recovery } = signIn.getCredentials(operator);
+  const { app, passkeys, recoveryCodeDigests } = signIn.getCredentials(operator);
   return {
     appSinceMs: app?.at ?? null,
     passkeys: passkeys.map(({ id, name, origin, at }) => ({ id, name, page: origin, sinceMs: at })),
-    recoveryCodes: recovery.length,
+    recoveryCodes: recoveryCodeDigests.length,
   };
 }
 
@@ -66,8 +67,9 @@ export interface SignInState {
 
 export function createSignInService(deps: SessionDeps, operators: OperatorsService) {
   const { signIn } = deps.models;
-  const perform = async (command: SignInCommand, by: Actor): Promise<void> =>
-    void (await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by));
+  const perform = async (command: SignInCommand, by: Actor): Promise<void> => {
+    await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by);
+  };
   return {
     state: () => buildSignInState(deps, operators),
     /** Omitted fields are unchanged. */
@@ -85,13 +87,13 @@ export function createSignInService(deps: SessionDeps, operators: OperatorsServi
     },
     /** Runs discovery first. If `secret` is omitted and the issuer is unchanged, the existing secret is kept. So are omitted requirements. */
     async setProvider({ secret: newSecret, ...settings }: ProviderChange, by: Actor) {
-      const before = signIn.settings.provider;
+      const previous = signIn.settings.provider;
       // Never send one provider's secret to another.
-      const existingSecret = before?.issuer === settings.issuer ? before.secret : null;
+      const existingSecret = previous?.issuer === settings.issuer ? previous.secret : null;
       const secret = newSecret === undefined ? existingSecret : await sealSecret(deps, newSecret);
       if (secret === null) throw new AdminRefusal('not-allowed', 'signIn.clientSecretMissing');
       // A first provider gets account checks, unless recording them would prevent a downgrade.
-      const current = resolveProviderRequirements(before ?? { checkAccounts: signIn.canRecordChecks });
+      const current = resolveProviderRequirements(previous ?? { checkAccounts: signIn.canRecordChecks });
       const provider = { ...settings, ...resolveProviderRequirements(settings, current), secret };
       await discover(deps, provider).catch((error: unknown) => {
         throw new AdminRefusal('not-allowed', 'signIn.providerUnusable', { detail: formatOidcError(error) });

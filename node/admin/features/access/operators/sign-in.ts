@@ -106,7 +106,7 @@ export class SignIn {
     account: Account,
     method: OperatorSignInMethod,
     address: string,
-    provenAtMs: number,
+    authenticatedAtMs: number,
     needsLocalFactor = false,
   ): Promise<string> {
     const { deps } = this;
@@ -118,7 +118,7 @@ export class SignIn {
     const event = {
       type: 'OperatorSignedIn',
       ...sessionFields,
-      provenAt: Math.min(provenAtMs, at),
+      provenAt: Math.min(authenticatedAtMs, at),
       ...(needsLocalFactor && { needsLocalFactor }),
       at,
     } as const;
@@ -196,7 +196,7 @@ export class SignIn {
     commandCode: CommandCode | null,
   ): Promise<Caller | null> {
     const address = 'command line';
-    const firstFactor = await this.authenticator.password(name, password, address);
+    const firstFactor = await this.authenticator.verifyPassword(name, password, address);
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
     if (firstFactor.kind !== 'proven' || firstFactor.method !== 'password') return null;
     if (this.authenticator.hasExpiredPassword(firstFactor.account, address))

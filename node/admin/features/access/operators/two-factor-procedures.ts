@@ -10,11 +10,11 @@ import {
   credentialsStream,
   hasFactor,
 } from '#domain/admin/operators/credentials.ts';
-import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, needsConfirmationError } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorFromContext, change, line, read } from '#node/admin/server/api/trpc.ts';
 import { toRelyingParty, verifyRegistration } from '#node/platform/auth/passkey.ts';
-import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
+import { renderQrCode } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { findTotpStep, newTotpSecret, totpUri } from '#node/platform/auth/totp.ts';
 import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
@@ -41,7 +41,7 @@ function beginFactorChange(ctx: AdminContext) {
   // If the provider cannot re-authenticate, a recent sign-in is the only evidence there can be for the first factor.
   const isFirstFactor = needsLocalFactor && !hasFactor(deps.models.signIn.getCredentials(operator));
   if (!ctx.caller?.session?.isRecent && !(isFirstFactor && deps.nowMs() - openedAt <= RECENT_AUTH_MS))
-    throw needsConfirmation();
+    throw needsConfirmationError();
   const perform = (command: CredentialsCommand) =>
     executeOrThrow(deps, credentialsDecider, credentialsStream(operator), command, actorFromContext(ctx, ''));
   return {
@@ -82,7 +82,7 @@ export const twoFactorProcedures = {
     .mutation(async ({ ctx, input }) => {
       const { deps, operator } = beginFactorChange(ctx);
       const secret = newTotpSecret();
-      const qrCode = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
+      const qrCode = await renderQrCode(totpUri(secret, `Sealgate ${input.host}`, operator));
       return { secret, picture: qrCode, ticket: await sealTicket(deps, 'app', { operator, secret }) };
     }),
 
@@ -103,10 +103,10 @@ export const twoFactorProcedures = {
   addPasskey: changeWithRecoveryCodes
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
-      const { challenge, told: response, name, page } = input; // legacy name
+      const { challenge, told: response, name, page: origin } = input; // legacy name
       const { deps, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpiredError();
-      const created = verifyRegistration(response, challenge, toRelyingParty(page), at);
+      const created = verifyRegistration(response, challenge, toRelyingParty(origin), at);
       if (created === null || created.id === 'app' || created.id === 'all') {
         throw new AdminRefusal('malformed', 'signIn.foreignPasskey');
       }
@@ -115,7 +115,7 @@ export const twoFactorProcedures = {
       if (signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === created.id)) !== null) {
         throw new AdminRefusal('already-known', 'signIn.passkeyKnown');
       }
-      const passkey = { id: created.id, publicKey: created.publicKey, name, origin: page };
+      const passkey = { id: created.id, publicKey: created.publicKey, name, origin };
       return withRecoveryCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
     }),
 

@@ -56,6 +56,7 @@ export const organisationsRouter = router({
     )
     .mutation(forwardTo((services) => services.organisations.assignList)),
 
+  /** Assigns a mail domain and its users to an organisation. */
   giveDomain: change({
     access: 'administrator',
     scope: 'gateway',

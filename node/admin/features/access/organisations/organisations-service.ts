@@ -60,9 +60,9 @@ export function createOrganisationsService(deps: ServiceDeps) {
     const stream = ruleSetStream(name);
     // The event log treats the same ID as a repeat of the same request.
     const stepActor = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
-    const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
+    const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
     await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
-    const publish = { type: 'PublishRuleBookDraft' as const, at: by.atMs };
+    const publish = { type: 'PublishRuleSetDraft' as const, at: by.atMs };
     await perform(deps, ruleSetDecider, stream, publish, stepActor('publish'));
   }
   return {

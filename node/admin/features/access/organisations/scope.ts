@@ -18,15 +18,15 @@ export interface Scope {
 
 type UserModels = Pick<ReadModels, 'users'>;
 
-/** In a past view, the scope covers what belonged to the organisation then and still does `today`. */
+/** In a past view, the scope covers what belonged to the organisation then and still does now. */
 export function createOrganisationScope(
   models: UserModels,
   organisation: string,
-  today: UserModels = models,
+  currentModels: UserModels = models,
 ): Scope {
   const has = (address: string): boolean =>
     models.users.findOrganisation(address) === organisation &&
-    today.users.findOrganisation(address) === organisation;
+    currentModels.users.findOrganisation(address) === organisation;
   return {
     organisation,
     domains: () =>

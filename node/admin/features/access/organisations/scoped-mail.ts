@@ -3,7 +3,7 @@
  *
  * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
-import { formatTimeKey, timeOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { extractTimeMs, formatTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
   type ClusterTraces,
   createClusterTraces,
@@ -18,7 +18,7 @@ import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { MailParts, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch, type TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { HasMailWith } from '#node/admin/features/policy/rules/restricted-facts.ts';
+import type { CorrespondenceCheck } from '#node/admin/features/policy/rules/restricted-facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';
 
@@ -43,8 +43,10 @@ async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promi
     limit -= page.rows.length + (page.rejections?.length ?? 0);
     before = page.next;
   } while (before !== null && limit > 0 && Date.now() < deadlineMs);
-  if (before !== null && limit > 0)
-    before = `${formatTimeKey(timeOfTimeKey(before) + (request.isOldestFirst ? 0 : 1))}!`;
+  if (before !== null && limit > 0) {
+    const boundaryMs = extractTimeMs(before) + (request.isOldestFirst ? 0 : 1);
+    before = `${formatTimeKey(boundaryMs)}!`; // `!` sorts before every message ID of that millisecond.
+  }
   return {
     rows: pages.flatMap(({ rows }) => rows),
     ...(request.rejected && { rejections: pages.flatMap(({ rejections = [] }) => rejections) }),
@@ -54,7 +56,7 @@ async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promi
 }
 
 export const createCorrespondenceCheck =
-  (models: ReadModels, queryGateways: QueryGateways): HasMailWith =>
+  (models: ReadModels, queryGateways: QueryGateways): CorrespondenceCheck =>
   async (organisation, address) => {
     const traces = scopedTraces(queryGateways, createOrganisationScope(models, organisation));
     const { rows } = await traces.search({ search: '', state: null, before: null, limit: 1, address });
@@ -80,7 +82,7 @@ const scopedTraceView = (scope: Scope): TraceView => ({
 
 /** Returns null if no part of the message belongs to the organisation. */
 function findVisibleParts(parts: MailParts, scope: Scope): MailParts | null {
-  const { received, decided, sent, acts, holds, mailbox, notice, notices } = parts;
+  const { received, decided, sent, acts: actions, holds, mailbox, notice, notices } = parts;
   if (notice) return scope.has(notice.sender) ? parts : null;
   const sender = received?.sender ?? null;
   const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
@@ -111,7 +113,7 @@ function findVisibleParts(parts: MailParts, scope: Scope): MailParts | null {
     },
     decided: decided && { ...decided, recipients: visible ?? [] },
     sent: areAllVisible ? sent : sent.flatMap(visibleRecords),
-    acts: acts?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
+    acts: actions?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
     mailbox: mailbox?.filter(({ recipient }) => addresses.has(recipient) || destinations.has(recipient)),
     notices: notices?.filter((entry) => scope.has(entry.notice.sender)),
@@ -129,7 +131,10 @@ const NO_FILTERS = {
   limit: ROWS_MAX,
 };
 
-type ScopedQueue = Pick<QueueService, 'held' | 'listQuarantinedEverywhere' | 'outline' | 'act' | 'actOnMany'>;
+type ScopedQueue = Pick<
+  QueueService,
+  'listQuarantined' | 'listQuarantinedEverywhere' | 'outline' | 'act' | 'actOnMany'
+>;
 
 /** Quarantine only: the delivery queue is reserved for gateway-wide operators. */
 export function scopedQueue(queue: QueueService, { organisation }: Scope): ScopedQueue {
@@ -150,7 +155,8 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
   };
   return {
     listQuarantinedEverywhere,
-    held: async () => (await queue.held()).filter((row) => row.organisation === organisation),
+    listQuarantined: async () =>
+      (await queue.listQuarantined()).filter((row) => row.organisation === organisation),
     outline: async (input) => queue.outline(await resolveHoldId(input)),
     act: async (request, by) =>
       queue.act(

@@ -30,7 +30,7 @@ export function scopedServices(
   queryGateways: QueryGateways,
 ): (organisation: string) => ServiceView {
   return (organisation) => {
-    const scope = createOrganisationScope(models, organisation, past?.today);
+    const scope = createOrganisationScope(models, organisation, past?.currentModels);
     const overrides: { [Topic in keyof AdminServices]?: Partial<AdminServices[Topic]> | null } = {
       // Used only by the session procedure that changes the caller's own password.
       operators: { setPassword: services.operators.setPassword },
@@ -56,8 +56,8 @@ export function scopedServices(
         ...scopedImport(services.directory, scope),
         names: async () => scopedDirectoryNames(models, scope, true),
       },
-      people: scopedUsers(services.people, scope),
-      deputies: scopedDelegates(services.deputies, scope),
+      users: scopedUsers(services.users, scope),
+      delegates: scopedDelegates(services.delegates, scope),
       certificates: scopedCertificates(services.certificates, scope),
       policy: scopedPolicy(services.policy, scope),
       reports: { monthly: async (request) => services.reports.monthly(pinToOrganisation(scope, request)) },
@@ -117,7 +117,7 @@ function concernsOrganisation(
     }
     case 'api-token':
       return [...models.apiTokens.all()].some(
-        ({ facts }) => facts.tokenId === id && facts.organisation === scope.organisation,
+        ({ details }) => details.tokenId === id && details.organisation === scope.organisation,
       );
     case 'approval':
       return models.approvals.get(id)?.organisation === scope.organisation;
@@ -155,7 +155,7 @@ function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
 
 type ScopedCertificates = Pick<
   CertificatesService,
-  'list' | 'of' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
+  'list' | 'listByOwner' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
 >;
 
 /**
@@ -178,7 +178,7 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
       const { rows } = await certificates.list(unpaged(request));
       return paginate(rows.filter(isInScope), { ...request, order: undefined }); // Already sorted.
     },
-    of: async (request) => (await certificates.of(request)).filter(isInScope),
+    listByOwner: async (request) => (await certificates.listByOwner(request)).filter(isInScope),
     async export(request) {
       await requireInScope(request.id);
       return certificates.export(request);

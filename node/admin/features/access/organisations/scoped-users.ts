@@ -157,7 +157,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   };
 }
 
-/** Only seats can be imported, because the lists are managed for the whole gateway. */
+/** Only users can be imported. Lists for rules (`forRules`) are managed for the whole gateway. */
 export function scopedImport(
   directory: DirectoryService,
   scope: Scope,

@@ -94,8 +94,11 @@ function buildRoleReview(
     ]),
   );
   const tokens = [...apiTokens.all()].filter(
-    ({ status, makerDisabled, facts }) =>
-      status !== 'revoked' && !makerDisabled && nowMs < facts.until && coversKeyProcedures(facts.scope),
+    ({ status, isCreatorDisabled, details }) =>
+      status !== 'revoked' &&
+      !isCreatorDisabled &&
+      nowMs < details.until &&
+      coversKeyProcedures(details.scope),
   );
   const { provider } = signIn.settings;
   const mappings = Map.groupBy(provider?.rolesClaim ? provider.roles : [], ({ value }) => value);
@@ -103,7 +106,9 @@ function buildRoleReview(
     ...[...rolesByActor].flatMap(([actor, names]) =>
       toRows('operator', actor.replace('operator/', ''), names),
     ),
-    ...tokens.flatMap(({ facts }) => toRows('token', facts.tokenId, rolesByActor.get(facts.maker) ?? [])),
+    ...tokens.flatMap(({ details }) =>
+      toRows('token', details.tokenId, rolesByActor.get(details.maker) ?? []),
+    ),
     ...[...customRoles.all.keys()].flatMap((name) => toRows('role', name, [name])),
     ...[...mappings].flatMap(([value, items]) =>
       toRows(

@@ -9,6 +9,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 export interface CheckpointStampsState {
   /** Null if time-stamping is off. */
   readonly everyMinutes: number | null;
+  /** The latest stamp. `authority` names the time-stamping authority (TSA). */
   readonly last: { readonly position: string; readonly authority: string; readonly atMs: number } | null;
   /** The failure since the latest stamp, if any. `why` is its error message. */
   readonly failure: { readonly why: string; readonly sinceMs: number } | null;

@@ -17,7 +17,7 @@ export const auditRouter = router({
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ at: pointInTime }))
     .query(async ({ ctx, input }) => {
-      const view = await ctx.services.past.moment(input.at);
+      const view = await ctx.services.past.loadMoment(input.at);
       const supportedProcedures = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
       return view.state === 'ready' ? { ...view, answers: supportedProcedures } : view;
     }),

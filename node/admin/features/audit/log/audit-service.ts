@@ -111,20 +111,23 @@ export function createAuditService(
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
       const requestEventIds = eventIdsForRequest(search);
-      const matches = (event: StoredEvent): boolean =>
-        isVisible(event) &&
-        (request.fromMs === null || event.atMs >= request.fromMs) &&
-        (request.toMs === null || event.atMs <= request.toMs) &&
+      const isInPeriod = ({ atMs }: StoredEvent): boolean =>
+        (request.fromMs === null || atMs >= request.fromMs) &&
+        (request.toMs === null || atMs <= request.toMs);
+      const matchesFilters = (event: StoredEvent): boolean =>
         event.actor.toLowerCase().includes(actor) &&
         (!request.kind || event.kind === request.kind) &&
-        (!request.category || categorizeEvent(event) === request.category) &&
-        (search === '' ||
-          request.orKinds?.includes(event.kind) ||
-          `#${event.position}` === search ||
-          requestEventIds.has(event.id) ||
-          `${event.stream} ${displayName(event)} ${event.kind} ${event.actor} ${event.reason}`
-            .toLowerCase()
-            .includes(search));
+        (!request.category || categorizeEvent(event) === request.category);
+      const matchesText = (event: StoredEvent): boolean =>
+        search === '' ||
+        request.orKinds?.includes(event.kind) ||
+        `#${event.position}` === search ||
+        requestEventIds.has(event.id) ||
+        `${event.stream} ${displayName(event)} ${event.kind} ${event.actor} ${event.reason}`
+          .toLowerCase()
+          .includes(search);
+      const matches = (event: StoredEvent): boolean =>
+        isVisible(event) && isInPeriod(event) && matchesFilters(event) && matchesText(event);
       const head = await ledger.head();
       let before = request.before === null ? head.position + 1n : BigInt(request.before);
       if (before > head.position + 1n) before = head.position + 1n;

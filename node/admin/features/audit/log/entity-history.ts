@@ -51,7 +51,7 @@ export async function loadEntityHistory(
     events.push(...(await ledger.readStream(stream)));
   events.sort((a, b) => Number(a.position - b.position));
   return entity.of === 'rule'
-    ? ruleChanges(events, entity.id)
+    ? findRuleChanges(events, entity.id)
     : events.map((event) => ({ event, rule: null }));
 }
 
@@ -130,9 +130,9 @@ function keyStreams(models: ReadModels, id: string): string[] {
 }
 
 /** The publications that added, changed, moved or removed the named rule. */
-function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
+function findRuleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
   const changes: HistoryEntry[] = [];
-  let previous = { text: '', place: 0 };
+  let previous = { text: '', position: 0 };
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;
     const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
@@ -140,12 +140,12 @@ function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry
     const rulePosition = rules.findIndex((rule) => rule.name === name) + 1;
     const text =
       rulePosition === 0 ? '' : stringify(rules[rulePosition - 1], { aliasDuplicateObjects: false });
-    if (text === previous.text && rulePosition === previous.place) continue;
+    if (text === previous.text && rulePosition === previous.position) continue;
     let kind: RuleChange['kind'] = text === previous.text ? 'moved' : 'changed';
-    if (previous.place === 0) kind = 'added';
+    if (previous.position === 0) kind = 'added';
     else if (rulePosition === 0) kind = 'removed';
     changes.push({ event, rule: { kind, place: rulePosition, before: previous.text, after: text } });
-    previous = { text, place: rulePosition };
+    previous = { text, position: rulePosition };
   }
   return changes;
 }

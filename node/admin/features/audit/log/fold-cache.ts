@@ -48,9 +48,9 @@ export class FoldCache<T> {
     this.#capacity = capacity;
   }
 
-  /** Waits for the fold and keeps it cached until `use` has finished. */
-  use<R>(key: string, fold: FoldTask<T>, use: (value: T) => Promise<R>): Promise<R> {
-    return this.#withEntry(key, fold, async ({ ready }) => use((await ready).value));
+  /** Waits for the fold and keeps it cached until `callback` has finished. */
+  use<R>(key: string, fold: FoldTask<T>, callback: (value: T) => Promise<R>): Promise<R> {
+    return this.#withEntry(key, fold, async ({ ready }) => callback((await ready).value));
   }
 
   /** Returns the result, or the progress after `timeoutMs`. The fold continues as long as someone polls. */
@@ -68,12 +68,12 @@ export class FoldCache<T> {
     await Promise.all([...this.#entries.keys()].map((key) => this.#remove(key)));
   }
 
-  async #withEntry<R>(key: string, fold: FoldTask<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
+  async #withEntry<R>(key: string, fold: FoldTask<T>, callback: (entry: Entry<T>) => Promise<R>): Promise<R> {
     const entry = this.#entries.get(key) ?? this.#startFold(key, fold);
     clearTimeout(entry.timer);
     entry.refCount += 1;
     try {
-      return await use(entry);
+      return await callback(entry);
     } finally {
       entry.refCount -= 1;
       entry.usedAt = performance.now();

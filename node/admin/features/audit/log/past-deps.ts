@@ -3,7 +3,7 @@
  * other dependencies throw, so a past view cannot write, fetch or call another process, whatever its service attempts.
  */
 import { join } from 'node:path';
-import { AdminRefusal, notAvailableInPast } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, notAvailableInPastError } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -24,7 +24,7 @@ export function createPastDeps<Sources extends ServiceDeps>(
     layout: dataLayout(join(currentDeps.layout.root, NONEXISTENT_FOLDER)),
     ledger: stubExcept(truncateLedger(currentDeps.ledger, models.position)),
     models,
-    past: { atMs, today: currentDeps.models },
+    past: { atMs, currentModels: currentDeps.models },
   };
   const stubs = Object.fromEntries(Object.keys(currentDeps).map((name) => [name, stubExcept({})]));
   return { ...stubs, ...allowed, nowMs: () => atMs, validate: OFFLINE_VALIDATOR } as unknown as Sources;
@@ -33,7 +33,7 @@ export function createPastDeps<Sources extends ServiceDeps>(
 /** A stand-in for any client: every call except those in `allowed` throws. */
 function stubExcept<T>(allowed: object): T {
   const refuse = (): never => {
-    throw notAvailableInPast();
+    throw notAvailableInPastError();
   };
   return new Proxy(refuse, {
     get: (_, name) => (name === 'then' ? undefined : (Reflect.get(allowed, name) ?? stubExcept({}))),
@@ -56,7 +56,7 @@ function truncateLedger(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read
 /** Past revocation responses of other CAs are not in the event log. Certificate rows that depend on them say so. */
 const OFFLINE_VALIDATOR: Omit<ValidateClient, 'close'> = {
   revision: 0,
-  statusOf: async ({ path }) =>
+  getPathStatuses: async ({ path }) =>
     path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', noSource: true })),
-  issuersOf: async () => [],
+  fetchIssuerCertificates: async () => [],
 };

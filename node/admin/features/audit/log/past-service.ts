@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { formatMoment, type Moment, MomentError, parseMoment } from '#node/admin/audit/moment.ts';
-import { type Changes, changesBetween } from '#node/admin/audit/past-state.ts';
+import { type Changes, getChangesBetween } from '#node/admin/audit/past-state.ts';
 import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
@@ -60,9 +60,9 @@ export interface Difference {
 export interface PastService {
   /** While the state is `reading`, poll with `until` as `to`, because `now` would differ on each call. */
   difference(from: string, to: string): Promise<Pending<Difference> & { readonly until: string }>;
-  moment(at: string): Promise<Pending<PastMoment>>;
-  /** Runs `use` with the services at that point in time, scoped to `organisation` (null for no restriction). */
-  withView<T>(at: string, organisation: string | null, use: (view: PastView) => Promise<T>): Promise<T>;
+  loadMoment(at: string): Promise<Pending<PastMoment>>;
+  /** Runs `callback` with the services at that point in time, scoped to `organisation` (null for no restriction). */
+  withView<T>(at: string, organisation: string | null, callback: (view: PastView) => Promise<T>): Promise<T>;
 }
 
 const ROWS_MAX = 1000; // Per section. More means a bulk import; the command line shows all rows.
@@ -137,7 +137,7 @@ export function createPastService(
   deps: PastDeps,
   build: (models: ReadModels, atMs: number) => PastServices,
 ): PastService & { stop(): Promise<void> } {
-  const moments = new FoldCache<LoadedView>(CACHED_VIEWS_MAX);
+  const views = new FoldCache<LoadedView>(CACHED_VIEWS_MAX);
   const differences = new FoldCache<Difference>(CACHED_DIFFERENCES_MAX);
   /** Only a point in the past can be cached, and only until the next redaction. */
   const cacheKey = async (moment: string): Promise<string> =>
@@ -145,10 +145,10 @@ export function createPastService(
   const isPast = (moment: Moment): moment is NonNullable<Moment> =>
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
-  async function loadTask(at: string): Promise<[key: string, FoldTask<LoadedView>]> {
+  async function createViewTask(at: string): Promise<[key: string, FoldTask<LoadedView>]> {
     const moment = parseMoment(at);
     if (!isPast(moment)) throw new MomentError('it is not in the past');
-    const task = foldTask(deps, async (fold, discardCertificateFile) => {
+    const task = createFoldTask(deps, async (fold, discardCertificateFile) => {
       await fold.advanceTo(moment);
       if (fold.atMs === null) throw new MomentError('the event log begins later');
       const atMs = moment.atMs ?? fold.atMs;
@@ -165,24 +165,24 @@ export function createPastService(
   }
 
   return {
-    moment: (at) =>
+    loadMoment: (at) =>
       withRefusals(async () => {
-        const result = await moments.peek(...(await loadTask(at)), PROGRESS_AFTER_MS);
+        const result = await views.peek(...(await createViewTask(at)), PROGRESS_AFTER_MS);
         if ('progress' in result) return { state: 'reading', ...result.progress };
         return { state: 'ready', position: result.value.position, atMs: result.value.atMs };
       }),
-    withView: (at, organisation, use) =>
+    withView: (at, organisation, callback) =>
       withRefusals(async () =>
-        moments.use(...(await loadTask(at)), ({ view }) =>
-          use(organisation === null ? view : view.forOrganisation(organisation)),
+        views.use(...(await createViewTask(at)), ({ view }) =>
+          callback(organisation === null ? view : view.forOrganisation(organisation)),
         ),
       ),
-    difference: (first, second) =>
+    difference: (fromText, toText) =>
       withRefusals(async () => {
-        const from = await resolveMoment(first);
-        const to = await resolveMoment(second);
-        const compare = foldTask(deps, async (fold, discardCertificateFile) => {
-          const value = toDifference(await changesBetween(fold, from, to));
+        const from = await resolveMoment(fromText);
+        const to = await resolveMoment(toText);
+        const compare = createFoldTask(deps, async (fold, discardCertificateFile) => {
+          const value = toDifference(await getChangesBetween(fold, from, to));
           discardCertificateFile();
           return { value, dispose: async () => {} };
         });
@@ -197,20 +197,20 @@ export function createPastService(
           : { state: 'ready', ...result.value, until };
       }),
     async stop() {
-      await Promise.all([moments.stop(), differences.stop()]);
+      await Promise.all([views.stop(), differences.stop()]);
     },
   };
 }
 
-/** Runs `use` with a new fold, whose certificates are kept in an unlinked file until `discardCertificateFile` is called. */
-function foldTask<T>(
+/** Calls `run` with a new fold, whose certificates are kept in an unlinked file until `discardCertificateFile` is called. */
+function createFoldTask<T>(
   { ledger, layout }: PastDeps,
-  use: (fold: LogFold, discardCertificateFile: () => void) => Promise<FoldResult<T>>,
+  run: (fold: LogFold, discardCertificateFile: () => void) => Promise<FoldResult<T>>,
 ): FoldTask<T> {
   return (onProgress) => {
     const texts = openTextFile(layout.modelTexts, { isPersistent: false });
     const discardCertificateFile = (): void => texts.restore(null);
-    return use(new LogFold(ledger, texts, onProgress), discardCertificateFile).catch((error: Error) => {
+    return run(new LogFold(ledger, texts, onProgress), discardCertificateFile).catch((error: Error) => {
       discardCertificateFile();
       throw error;
     });

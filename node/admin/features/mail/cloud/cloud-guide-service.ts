@@ -1,6 +1,6 @@
 /**
- * The setup guide for a cloud mail server, built from the event log and the traces of all gateways. The `words`
- * are shared secrets that the cloud service's mail flow rules put in, or expect in, a message header.
+ * The setup guide for a cloud mail server, built from the event log and the traces of all gateways. It includes
+ * the shared secrets that the cloud service's mail flow rules put in, or expect in, a message header.
  */
 
 import type { CloudKind, KnownCloudServer, TokenUse } from '#domain/mail/cloud/cloud-server.ts';
@@ -60,7 +60,7 @@ const EMPTY_SECRETS: SharedSecrets = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models'>, GatewaysDeps {
   readonly traces: ClusterTraces;
-  readonly cloud: Pick<CloudService, 'words'>;
+  readonly cloud: Pick<CloudService, 'getSecrets'>;
 }
 
 export function createCloudGuideService(deps: GuideDeps) {
@@ -113,7 +113,7 @@ export function createCloudGuideService(deps: GuideDeps) {
       };
     },
     /** The hosts at which a cloud service normally accepts mail for this domain. */
-    async usualHosts(request: {
+    async getDefaultHosts(request: {
       kind: CloudKind;
       domain: string;
     }): Promise<{ host: string; relayHost: string }> {
@@ -123,26 +123,26 @@ export function createCloudGuideService(deps: GuideDeps) {
       throw new AdminRefusal('malformed', 'cloud.hostUnknown', { domain });
     },
     /** For Exchange Online. Contains the shared secrets. */
-    async script({ name, what: scriptKind }: { name: string; what: ScriptKind }): Promise<CloudScript> {
-      const setup = await buildExchangeSetup(name, await cloud.words({ name }));
+    async buildScript({ name, what: scriptKind }: { name: string; what: ScriptKind }): Promise<CloudScript> {
+      const setup = await buildExchangeSetup(name, await cloud.getSecrets({ name }));
       const text = scriptKind === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${scriptKind}.ps1`, text };
     },
     /** For Google Workspace. Contains the shared secrets. */
-    async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
+    async buildGoogleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
       const server = requireCloudServer(models, name);
-      const { kind, setup, wayOut } = server.settings;
+      const { kind, setup, wayOut: outboundRoute } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'cloud.notGoogleWorkspace');
       const { mx, onlyFromGateway } = setup;
       const gatewayHosts = await listGatewayHosts(server);
-      const secrets = await cloud.words({ name });
+      const secrets = await cloud.getSecrets({ name });
       return googleSteps({
         name,
         gatewayHosts,
         mx,
         onlyFromGateway,
         tokens: secrets,
-        relays: wayOut === 'tenant',
+        relays: outboundRoute === 'tenant',
       });
     },
     /** `address` is the sender for `out` and the recipient for `in`. */

@@ -6,7 +6,7 @@ import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorFromContext,
   change,
@@ -52,6 +52,7 @@ export const cloudRouter = router({
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.cloud.remove)),
 
+  /** Rotates a shared secret. The API calls these secrets "words". */
   changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(secretInput)
     .mutation(forwardTo((services) => services.cloud.rotateSecret)),
@@ -68,6 +69,7 @@ export const cloudRouter = router({
     .input(z.strictObject({ name, pem: textFileInput(PEM_BYTES_MAX), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cloud.setCertificate)),
 
+  /** Turns the return route to the cloud service on or off. */
   switchReturn: change({
     access: 'mail-flow',
     scope: 'gateway',
@@ -81,12 +83,12 @@ export const cloudRouter = router({
   words: change({
     access: 'mail-flow',
     scope: 'gateway',
-    discloses: secret('name'),
+    discloses: secretDisclosure('name'),
     dangerous: true,
     exposes: 'change-mail-flow',
   })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.services.cloud.words(input)),
+    .mutation(({ ctx, input }) => ctx.services.cloud.getSecrets(input)),
 
   sendBounce: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, test: z.enum(['bounce-in', 'bounce-out']), address: line(320) }))

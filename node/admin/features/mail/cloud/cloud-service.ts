@@ -1,6 +1,7 @@
 /**
  * Reads cloud mail servers from the read model and changes them through their decider. Secrets are encrypted by `keys`.
- * A "word" is a shared secret that the cloud service's mail flow rules put in, or expect in, a message header.
+ * The cloud service's mail flow rules put these secrets in a message header, or expect them there. Events and
+ * the API call them "words".
  */
 
 import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
@@ -100,14 +101,14 @@ export function createCloudService(deps: ServiceDeps, queryGateways: QueryGatewa
   /** A stored password is never sent to a server other than the one it was entered for. */
   async function withSealedPassword(
     settings: CloudSettings,
-    before: CloudSettings | null,
+    previous: CloudSettings | null,
   ): Promise<CloudSettings> {
     const { user, relayHost } = settings;
     if (user === null) return settings;
     if (user.password !== '')
       return { ...settings, user: { ...user, password: await sealSecret(user.password) } };
-    if (before?.user?.name === user.name && before.relayHost === relayHost)
-      return { ...settings, user: before.user };
+    if (previous?.user?.name === user.name && previous.relayHost === relayHost)
+      return { ...settings, user: previous.user };
     throw new AdminRefusal('not-allowed', 'input.passwordMissing');
   }
 
@@ -121,9 +122,9 @@ export function createCloudService(deps: ServiceDeps, queryGateways: QueryGatewa
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const entries = TOKEN_USES.map(async (use) => [use, await generateSecret()] as const);
-      const words = Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, CloudToken>;
+      const secrets = Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, CloudToken>;
       const sealedSettings = await withSealedPassword(settings, null);
-      await runCommand(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
+      await runCommand(name, { type: 'AddCloudServer', name, settings: sealedSettings, words: secrets }, by);
     },
     async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const sealedSettings = await withSealedPassword(settings, requireCloudServer(models, name).settings);
@@ -132,9 +133,9 @@ export function createCloudService(deps: ServiceDeps, queryGateways: QueryGatewa
     remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveCloudServer' }, by),
     /** The previous secret stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
     rotateSecret: async ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
-      runCommand(name, { type: 'ChangeCloudWord', use, word: await generateSecret() }, by),
+      runCommand(name, { type: 'RotateCloudToken', use, word: await generateSecret() }, by),
     dropOldSecret: ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
-      runCommand(name, { type: 'DropOldCloudWord', use }, by),
+      runCommand(name, { type: 'DropOldCloudToken', use }, by),
     /** `pem`: certificate, chain and private key. */
     async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
       const identity = readIdentity(pem);
@@ -144,7 +145,7 @@ export function createCloudService(deps: ServiceDeps, queryGateways: QueryGatewa
     setReturnRoute: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
       runCommand(name, { type: 'SwitchCloudReturn', on }, by),
     /** The current secrets, in plaintext. */
-    async words({ name }: { name: string }): Promise<Readonly<Record<TokenUse, string>>> {
+    async getSecrets({ name }: { name: string }): Promise<Readonly<Record<TokenUse, string>>> {
       const { words } = requireCloudServer(models, name);
       const entries = TOKEN_USES.map(async (use) => {
         const secret = words[use]?.now;

@@ -72,8 +72,8 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
     await sleep(SEND_RELOAD_DELAY_MS);
   }
 
-  async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
-    const { settings: serverSettings, certificate } = requireCloudServer(models, server);
+  async function enqueueTest(serverName: string, to: string): Promise<QueueHeader> {
+    const { settings: serverSettings, certificate } = requireCloudServer(models, serverName);
     const routeHash = routeDigest(serverSettings, certificate?.certificate);
     await waitForRoute(routeHash);
     const nowMs = Date.now();
@@ -95,9 +95,9 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
       zone: 'inside',
       kind: 'notice',
       traceId: spoolId,
-      cloud: { out: null, marks: {}, test: { server, way: routeHash } },
+      cloud: { out: null, marks: {}, test: { server: serverName, way: routeHash } },
     };
-    const from = `MAILER-DAEMON@${requireCloudServer(models, server).settings.domains[0]}`;
+    const from = `MAILER-DAEMON@${requireCloudServer(models, serverName).settings.domains[0]}`;
     const notice = { kind: 'adminReport', language: 'en', from, to } as const;
     const message = buildNotice({
       ...notice,
@@ -119,7 +119,8 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
   }
 
   async function waitForReply({ spoolId }: QueueHeader): Promise<BounceTestResult | null> {
-    for (const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS; performance.now() < deadlineMs; ) {
+    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+    while (performance.now() < deadlineMs) {
       const responses = await queryGateways({ ask: 'parts', spoolIds: [spoolId] });
       const messages = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
       const last = messages

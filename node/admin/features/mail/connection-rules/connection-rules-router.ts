@@ -35,6 +35,7 @@ export const connectionRulesRouter = router({
         source,
         version: z.number().int().nonnegative().optional(),
         dryRun: z.boolean().optional(),
+        /** Save even if the rules would have rejected recently accepted messages. */
         anyway: z.boolean().optional(),
         reason: optionalReason,
       }),
@@ -76,6 +77,7 @@ export const connectionRulesRouter = router({
     )
     .mutation(({ ctx, input }) => ctx.services.connectionRules.explain(input)),
 
+  /** This gateway's recent rejections. */
   refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
     ({ ctx }) => ctx.services.connectionRules.listRejections(),
   ),

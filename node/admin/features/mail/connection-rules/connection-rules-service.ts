@@ -141,7 +141,7 @@ const parseRecord = (line: string): z.infer<typeof journalRecordSchema> | null =
   journalRecordSchema.safeParse(parseJsonOrNull(line)).data ?? null;
 
 /** Reads the last megabyte of the journal. Newest first. */
-export function recentRejections(folder: string): RejectionRow[] {
+export function readRecentRejections(folder: string): RejectionRow[] {
   const lines = readTail(join(folder, 'receive.jsonl')).split('\n');
   const rejectionLines = lines.filter((line) => line.includes('"event":"refused"')).slice(-REJECTIONS_MAX);
   return rejectionLines.reverse().flatMap((line) => {
@@ -216,7 +216,7 @@ export function parseRulesYaml(source: string): ParsedRules {
   const parsed = readConnectionRules(yaml.value);
   if ('rules' in parsed) return parsed;
   const problems = parsed.problems.slice(0, PROBLEMS_MAX).map((problem) => ({
-    line: yaml.lineOf(problem.path.split('.').filter(Boolean)),
+    line: yaml.getLine(problem.path.split('.').filter(Boolean)),
     ...problem,
   }));
   return { problems };
@@ -229,7 +229,7 @@ function getConfiguredLimit(receive: Settings['receive'], name: LimitName): Limi
 }
 
 /** The effective value of each limit and where it comes from. */
-export function limitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
+export function buildLimitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
   return LIMIT_NAMES.map((name) => {
     const configured = getConfiguredLimit(receive, name);
     const override = limits[name];
@@ -262,7 +262,7 @@ export function createConnectionRulesService(deps: ServiceDeps) {
         rules,
         source: rules.length === 0 ? '' : stringify(rules, { lineWidth: 110 }),
         version,
-        limits: limitRows(limits, settings),
+        limits: buildLimitRows(limits, settings),
         listeners: listeners.map(({ name, zone }) => ({ name, zone })),
       };
     },
@@ -336,6 +336,6 @@ export function createConnectionRulesService(deps: ServiceDeps) {
       });
     },
     /** This gateway's rejections, newest first. */
-    listRejections: async () => recentRejections(layout.trace),
+    listRejections: async () => readRecentRejections(layout.trace),
   };
 }

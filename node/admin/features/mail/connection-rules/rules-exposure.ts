@@ -4,19 +4,19 @@ import { exposure } from '#node/admin/server/api/exposure.ts';
 import { parseRulesYaml } from './connection-rules-service.ts';
 
 /** The first matching rule applies, so earlier rules also decide who gets `xclient`. */
-const upToLastProxy = (rules: readonly ConnectionRule[]) => ({
+const takeThroughLastXclientRule = (rules: readonly ConnectionRule[]) => ({
   rules: rules.slice(0, rules.findLastIndex(({ xclient }) => xclient !== undefined) + 1),
 });
 
-function proxyRules({ source }: { source: string }) {
+function parseXclientRules({ source }: { source: string }) {
   const parsed = parseRulesYaml(source);
-  return upToLastProxy('rules' in parsed ? parsed.rules : []);
+  return takeThroughLastXclientRule('rules' in parsed ? parsed.rules : []);
 }
 
 export const rulesExposure = exposure<{ source: string; dryRun?: boolean }>('change-mail-flow', {
-  when: (change) => !change.dryRun && proxyRules(change).rules.length > 0,
-  binds: proxyRules,
-  before: async (_, { connectionRules }) => upToLastProxy((await connectionRules.state()).rules),
+  when: (change) => !change.dryRun && parseXclientRules(change).rules.length > 0,
+  approvalScope: parseXclientRules,
+  before: async (_, { connectionRules }) => takeThroughLastXclientRule((await connectionRules.state()).rules),
   harmless: [],
   mustRepeat: true,
 });

@@ -26,13 +26,13 @@ export function serveMailboxFiles(
       return refuse(reply, error.code === 'unavailable' ? 503 : 404, error.message);
     });
     routes.get<{ Params: { id: string } }>('/demo-mailbox/:id/body', async ({ params }, reply) => {
-      const document = await mailbox.document(params.id);
+      const document = await mailbox.getBodyHtml(params.id);
       return reply.headers(documentHeaders(false)).send(Buffer.from(document));
     });
     routes.get<{ Params: { id: string; index: string } }>(
       '/demo-mailbox/:id/attachments/:index',
       async ({ params }, reply) => {
-        const file = await mailbox.file(params.id, Number(params.index));
+        const file = await mailbox.getFile(params.id, Number(params.index));
         return reply.headers(fileHeaders(file, true)).send(Buffer.from(file.content));
       },
     );

@@ -28,7 +28,7 @@ export const mailboxRouter = router({
   download: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ id, attachment: z.number().int().min(0).optional() }))
     .query(async ({ ctx, input }) => {
-      const { name, content } = await requireMailbox(ctx).file(input.id, input.attachment);
+      const { name, content } = await requireMailbox(ctx).getFile(input.id, input.attachment);
       // Never the sender's type, which a browser might render.
       return {
         fileName: name,
@@ -56,6 +56,7 @@ export const mailboxRouter = router({
       }),
     )
     .mutation(({ ctx, input }) => requireMailbox(ctx).send(input)),
+  /** Has the demo recipient send an encrypted reply. */
   answerEncrypted: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id }))
     .mutation(({ ctx, input }) => requireMailbox(ctx).replyEncrypted(input)),

@@ -104,20 +104,20 @@ export function createMailboxService(deps: DemoDeps) {
       const messages = await list();
       const message = resolveShortId(id, messages, 'demo.noMessage');
       const knownKeys = keysKnownToRecipient(deps, message);
-      const reading = await call('open', { id: message.id, known: knownKeys });
+      const rendered = await call('open', { id: message.id, trustStore: knownKeys });
       return {
         ...toMailboxMessage(message, await fetchRaw(message)),
-        reading,
+        reading: rendered,
         spoolId: await findTrace(deps, message),
         pdfPassword: findPdfPassword(message, messages),
       };
     },
     /** The sanitised body as an HTML document. */
-    async document(id: string): Promise<Uint8Array> {
+    async getBodyHtml(id: string): Promise<Uint8Array> {
       return (await call('document', { id })).html;
     },
     /** An attachment by its position or, without one, the whole message as it was sent. */
-    async file(id: string, index?: number): Promise<MessageFile> {
+    async getFile(id: string, index?: number): Promise<MessageFile> {
       const message = await find(id);
       if (index === undefined)
         return { name: 'message.eml', type: 'message/rfc822', content: await fetchRaw(message) };
@@ -145,9 +145,9 @@ export function createMailboxService(deps: DemoDeps) {
     /** Has the demo recipient send an encrypted, signed reply to message `id` through the gateway. */
     async replyEncrypted({ id }: { id: string }) {
       const message = await find(id);
-      const { raw, from, to } = await call('answer', {
+      const { raw, from, to } = await call('reply', {
         id: message.id,
-        known: keysKnownToRecipient(deps, message),
+        trustStore: keysKnownToRecipient(deps, message),
       });
       await submitMessage(deps, 'outside', { from, to: [to] }, Buffer.from(raw));
     },
@@ -245,7 +245,7 @@ function findPdfPassword(
 function withKnownPassword({ models }: ServiceDeps, draft: Draft, messages: readonly StoredMessage[]): Draft {
   const sender = draft.from.address;
   const recipient = draft.to[0]?.address ?? '';
-  const hasPassword = models.pdf.pair(sender, recipient).passwords.length > 0;
+  const hasPassword = models.pdf.getPair(sender, recipient).passwords.length > 0;
   if (!hasPassword || listPdfPasswords(sender, recipient, messages).length > 0) return draft;
   return { ...draft, subject: `${draft.subject} {${models.pdf.policy.commands.reset}}` };
 }

@@ -61,6 +61,7 @@ export const devicesRouter = router({
     .input(
       z.strictObject({
         name,
+        /** How long the previous password stays valid. */
         oldForHours: z.number().int().min(0).max(GRACE_HOURS_MAX).default(0),
         reason: optionalReason,
       }),
@@ -104,7 +105,7 @@ export const devicesRouter = router({
     exposes: exposure<{ on: boolean }>('change-mail-flow', { when: ({ on }) => on }),
   })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
-    .mutation(forwardTo((services) => services.devices.switch)),
+    .mutation(forwardTo((services) => services.devices.setEnabled)),
   remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.devices.remove)),

@@ -41,7 +41,7 @@ export interface DevicesState {
   /** Rejections on this gateway, newest first. */
   readonly refused: DeviceActivity['refused'];
   /** The submission endpoint for devices; null if `receive.submission` is not set. */
-  readonly door: {
+  readonly door: /* legacy name */ {
     readonly host: string;
     readonly port: number | null;
     readonly tlsPort: number | null;
@@ -55,6 +55,8 @@ export interface NewIdentity {
   readonly key: string;
   readonly notAfterMs: number;
 }
+
+const PASSWORD_GROUPS = 5; // 99 bits. Many printers accept at most 32 characters.
 
 export function createDevicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
@@ -94,15 +96,15 @@ export function createDevicesService(deps: ServiceDeps) {
       runCommand(name, { type: 'AddDevice', name, settings: validatePeerRanges(requested) }, by),
     change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
       runCommand(name, { type: 'ChangeDevice', settings: validatePeerRanges(requested) }, by),
-    /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
+    /** The current password stays valid for a grace period of `oldForHours`; 0 revokes it immediately. */
     async resetPassword(
-      { name, oldForHours }: { name: string; oldForHours: number },
+      { name, oldForHours: graceHours }: { name: string; oldForHours: number },
       by: Actor,
     ): Promise<{ password: string }> {
       const [current] = requireDevice(name).passwords;
-      const password = generateReadablePassword(5); // 99 bits. Many printers accept at most 32 characters.
+      const password = generateReadablePassword(PASSWORD_GROUPS);
       const verifier = await createVerifier(password, current?.verifier ?? null);
-      const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
+      const oldUntilMs = graceHours === 0 ? null : by.atMs + graceHours * HOUR_MS;
       await runCommand(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
       return { password };
     },
@@ -136,7 +138,7 @@ export function createDevicesService(deps: ServiceDeps) {
     },
     distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, by: Actor) =>
       runCommand(name, { type: 'DistrustDeviceCertificate', certificate }, by),
-    switch: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
+    setEnabled: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
       runCommand(name, { type: 'SwitchDevice', on }, by),
     remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveDevice' }, by),
   };

@@ -18,6 +18,7 @@ export const dkimRouter = router({
     ctx.services.dkim.state(),
   ),
 
+  /** Generates keys without activating them. */
   make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.create)),
@@ -27,6 +28,7 @@ export const dkimRouter = router({
     .input(z.strictObject({ domain, name }))
     .mutation(({ ctx, input }) => ctx.services.dkim.checkRecords(input)),
 
+  /** Starts signing with these keys. */
   use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.activate)),
@@ -39,6 +41,7 @@ export const dkimRouter = router({
     .input(z.strictObject({ domain, name, reason }))
     .mutation(forwardTo((services) => services.dkim.revoke)),
 
+  /** Sets which listeners authenticate incoming mail, and whether the results get an ARC seal. */
   chooseChecks: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({

@@ -125,10 +125,10 @@ export function createDkimService(deps: Deps) {
       lookUpRecords(parseDomainInput(domain), requireKeys(parseDomainInput(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
     async activate(request: { domain: string; name: string; unchecked?: boolean | undefined }, by: Actor) {
-      const { name, unchecked = false } = request;
+      const { name, unchecked: skipDnsCheck = false } = request;
       const domain = parseDomainInput(request.domain);
       const keys = requireKeys(domain, name);
-      const unpublished = unchecked
+      const unpublished = skipDnsCheck
         ? []
         : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && unpublished.length > 0) {

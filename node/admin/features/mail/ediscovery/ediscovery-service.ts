@@ -49,6 +49,7 @@ export interface ArchivedMessageResult extends Omit<ArchivedMessageFacts, 'outco
 
 interface Job extends Omit<ArchiveJob, 'archived'> {
   readonly by: Actor;
+  /** The digest of the whole set of messages. */
   readonly input: string;
   readonly digests: ReadonlySet<string>;
   readonly counts: Map<ArchivedMessageResult['outcome'], number>;
@@ -59,7 +60,7 @@ interface Job extends Omit<ArchiveJob, 'archived'> {
 
 export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
   const jobs = new Map<string, Job>();
-  const decrypting = new Lock();
+  const decryptLock = new Lock();
 
   function dropIdleJobs(): void {
     for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_TIMEOUT_MS) jobs.delete(id);
@@ -92,7 +93,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
   ): Promise<ArchivedMessageResult> {
     if (!digests.has(messageDigest(archived)))
       return { outcome: 'not-approved', notes: ['changed since the job began'], base64: null };
-    const { facts, decrypted } = await decrypting.run(() =>
+    const { facts, decrypted } = await decryptLock.run(() =>
       decryptWithRetries({ archived, recipient, keys }),
     );
     return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
@@ -103,10 +104,10 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
 
   return {
     async begin(
-      { custodians, domainKeys, source, digests: list }: EdiscoveryRequest,
+      { custodians, domainKeys, source, digests: encodedDigests }: EdiscoveryRequest,
       by: Actor,
     ): Promise<{ jobId: string }> {
-      const digests = parseDigests(Buffer.from(list, 'base64'));
+      const digests = parseDigests(Buffer.from(encodedDigests, 'base64'));
       const findKeys = (names: readonly string[]) =>
         collectDecryptKeys(deps.models, names, domainKeys ? names : []);
       const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {

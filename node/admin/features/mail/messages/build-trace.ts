@@ -1,6 +1,6 @@
 /** Builds a message's trace and its sort key from the journal records. Pure. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { summarizeDelivery } from './delivery-attempts.ts';
 import { messageStatus, recipientStatus, STATE_BY_STATUS } from './message-status.ts';
 import { collectNotices, findMissingNotice, toNoticeTrace, usableNotices } from './recipient-notices.ts';
@@ -15,8 +15,10 @@ import type {
 import type { MailParts, SendRecord } from './trace-records.ts';
 
 /** Records of messages that this one triggered but that are not copies of it. */
-function notificationRecords({ decided, sent }: MailParts): SendRecord[] {
-  const copies = new Set(decided?.recipients.flatMap((r) => r.copies.map((copy) => copy.queueId)));
+function findNotificationRecords({ decided, sent }: MailParts): SendRecord[] {
+  const copies = new Set(
+    decided?.recipients.flatMap((recipient) => recipient.copies.map((copy) => copy.queueId)),
+  );
   for (const { event, queueId } of sent) if (event === 'fallback') copies.add(queueId);
   return decided ? sent.filter((record) => !copies.has(record.queueId)) : [];
 }
@@ -119,7 +121,7 @@ function createRecipientTracer(
 
 /** When the message arrived, as far as is known. A gateway may have only later events of another gateway's message. */
 function arrivalTimeMs({ received, decided, notice, sent }: MailParts, spoolId: string): number {
-  return received?.atMs ?? decided?.atMs ?? notice?.atMs ?? sent[0]?.atMs ?? spooledAtMs(spoolId) ?? 0;
+  return received?.atMs ?? decided?.atMs ?? notice?.atMs ?? sent[0]?.atMs ?? parseSpoolIdTime(spoolId) ?? 0;
 }
 
 const TIME_HEX_CHARS = 12; // Milliseconds until the year 10889.
@@ -128,23 +130,23 @@ export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStar
 /** `<hex ms>!<id>`, which sorts by time identically on every gateway. Also serves as the search cursor. */
 export const toTimeKey = (parts: MailParts, spoolId: string): string =>
   `${formatTimeKey(arrivalTimeMs(parts, spoolId))}!${spoolId}`;
-export const timeOfTimeKey = (timeKey: string): number =>
+export const extractTimeMs = (timeKey: string): number =>
   Number.parseInt(timeKey.slice(0, TIME_HEX_CHARS), 16);
-export const spoolIdOfTimeKey = (timeKey: string): string => timeKey.slice(TIME_HEX_CHARS + 1);
+export const spoolIdFromTimeKey = (timeKey: string): string => timeKey.slice(TIME_HEX_CHARS + 1);
 
 /**
  * The outcomes of a message without a decision. It is still being processed, unless only `send` knows it: the gateway
  * wrote it itself, or the earlier records have expired or are on an unreachable gateway.
  */
-function undecidedOutcomes({ received, notice, sent, acts = [] }: MailParts): RecipientOutcome[] {
+function undecidedOutcomes({ received, notice, sent, acts: actions = [] }: MailParts): RecipientOutcome[] {
   if (notice) {
     const { status } = toNoticeTrace({ notice, sent });
     return [{ recipient: notice.recipient, status, rule: null, protections: [] }];
   }
-  const isDeleted = acts.some(({ act }) => act === 'dropped');
+  const isDeleted = actions.some(({ act }) => act === 'dropped');
   const findSentTo = indexByName(sent, ({ recipients }) => recipients);
   const recipients =
-    received?.recipients ?? new Set([...sent, ...acts].flatMap((record) => record.recipients));
+    received?.recipients ?? new Set([...sent, ...actions].flatMap((record) => record.recipients));
   return [...recipients].map((recipient) => {
     const records = findSentTo(recipient);
     const pendingStatus = isDeleted ? 'deleted' : 'processing';
@@ -169,7 +171,7 @@ function commonMissingNotice(
 
 export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided, notice } = parts;
-  const notifications = notificationRecords(parts);
+  const notifications = findNotificationRecords(parts);
   const traceRecipient = createRecipientTracer(parts, notifications);
   const decision = decided && {
     atMs: decided.atMs,
@@ -215,6 +217,7 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
     },
     decision,
     reports: buildReports(notifications),
+    // Who replayed the decision, and when.
     looks: (parts.looks ?? []).map(({ atMs, by }) => ({ atMs, by })),
     state: STATE_BY_STATUS[status],
     status,

@@ -10,7 +10,7 @@
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { extractSpoolId, isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
-import { buildTrace, spoolIdOfTimeKey, toTimeKey } from './build-trace.ts';
+import { buildTrace, spoolIdFromTimeKey, toTimeKey } from './build-trace.ts';
 import { explainOutcome, type OutcomeExplanation } from './explain-outcome.ts';
 import { type FlowQuery, type FlowRow, toFlowRows } from './flow-steps.ts';
 import { buildHops, type Hop } from './hops.ts';
@@ -53,6 +53,7 @@ export interface MailPage {
   readonly next: string | null;
   /** The time at which the search stopped. Absent if `next` is null. */
   readonly stoppedAtMs?: number;
+  /** The gateways that did not respond. */
   readonly silent: readonly UnreachableGateway[];
 }
 
@@ -164,14 +165,14 @@ async function searchAll(
   const [end = null] = pageEnds.sort(compare);
   const isOnPage = (timeKey: string): boolean =>
     (end === null || compare(timeKey, end) <= 0) && (before === null || compare(timeKey, before) > 0);
-  const timeKeysById = Map.groupBy(messageKeys.filter(isOnPage), spoolIdOfTimeKey);
+  const timeKeysById = Map.groupBy(messageKeys.filter(isOnPage), spoolIdFromTimeKey);
   const rejections = timeKeys.filter(isOnPage).flatMap((timeKey) => {
     const { rejection, gateways = [] } = rejected.get(timeKey) ?? {};
     const visible = rejection && view.visibleRejection(request, rejection);
     return visible ? [{ ...visible, gateways }] : [];
   });
   const page = { ...(request.rejected && { rejections }), next: end };
-  if (timeKeysById.size === 0) return { rows: [], ...page, silent: searchResults.silent };
+  if (timeKeysById.size === 0) return { rows: [], ...page, silent: searchResults.unreachable };
   const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...timeKeysById.keys()] }));
   const rows = [...timeKeysById].flatMap(([id, timeKeysOnPage]) => {
     if (isSharedNoticeId(id)) return []; // Earlier versions indexed these.
@@ -193,7 +194,7 @@ async function searchAll(
   });
   rows.sort((a, b) => compare(a.timeKey, b.timeKey));
   // A gateway running an earlier version may understand only the second query.
-  const unreachable = mergeUnreachable([...fetched.silent, ...searchResults.silent]);
+  const unreachable = mergeUnreachable([...fetched.unreachable, ...searchResults.unreachable]);
   return { rows: rows.map(({ row }) => row), ...page, silent: unreachable };
 }
 
@@ -280,18 +281,18 @@ export function createClusterTraces(
       const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
       const { parts, gateways, partsByGateway } = combineSources(fetched, spoolId);
       const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
-      if (!visible || isRemnant(visible)) return { mail: null, silent: fetched.silent };
+      if (!visible || isRemnant(visible)) return { mail: null, silent: fetched.unreachable };
       const trace = buildTrace(spoolId, visible);
       const explanations = trace.decision?.recipients.map(explainOutcome) ?? [];
       const explained = { timeline: buildTimeline(visible), hops: buildHops(visible), answers: explanations };
-      return { mail: { ...trace, ...explained, gateways }, silent: fetched.silent };
+      return { mail: { ...trace, ...explained, gateways }, silent: fetched.unreachable };
     },
   };
 }
 
 interface SelectedSources {
   readonly sources: readonly Source[];
-  readonly silent: readonly UnreachableGateway[];
+  readonly unreachable: readonly UnreachableGateway[];
   readonly isStandalone: boolean;
 }
 
@@ -303,6 +304,7 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
   const responding = new Set(responses.filter((item) => item.sources !== null).map(({ node }) => node));
   for (const { node, name, sources: responseSources } of responses) {
     for (const response of responseSources ?? []) {
+      // `of` names the gateway whose replica this is. It is null for the responder's own trace.
       const ownerNode = response.of ?? node;
       if (response.of !== null && responding.has(ownerNode)) continue;
       if (response.of !== null) replicated.add(ownerNode);
@@ -321,7 +323,7 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
       hasCopy: replicated.has(node),
       ...(isOutdated && { isOutdated }),
     }));
-  return { sources, silent: unreachable, isStandalone: responses.length === 1 };
+  return { sources, unreachable, isStandalone: responses.length === 1 };
 }
 
 function combineSources(

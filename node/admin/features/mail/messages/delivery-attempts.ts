@@ -20,11 +20,11 @@ const ATTEMPT_OUTCOMES: Partial<Record<SendRecord['event'], DeliveryAttempt['out
 export const attemptOutcome = ({ event, by }: SendRecord): DeliveryAttempt['outcome'] | undefined =>
   by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
 
-export const formatSecurity = ({ tls, proof = '' }: SendRecord): string =>
-  `${tls ?? ''}${AUTHENTICATION_LABELS[proof] ?? ''}`;
+export const formatSecurity = ({ tls, proof: tlsVerification = '' }: SendRecord): string =>
+  `${tls ?? ''}${AUTHENTICATION_LABELS[tlsVerification] ?? ''}`;
 
-function toAttempts(sent: readonly SendRecord[]): DeliveryAttempt[] {
-  return sent.flatMap((record) => {
+function toAttempts(records: readonly SendRecord[]): DeliveryAttempt[] {
+  return records.flatMap((record) => {
     const { atMs, nextHop, reply, evidence, by = '', reason = '' } = record;
     const outcome = attemptOutcome(record);
     if (!outcome) return [];
@@ -41,7 +41,7 @@ function toAttempts(sent: readonly SendRecord[]): DeliveryAttempt[] {
   });
 }
 
-export function summarizeDelivery(sent: readonly SendRecord[]): Pick<CopyTrace, 'attempts' | 'status'> {
-  const attempts = toAttempts(sent);
+export function summarizeDelivery(records: readonly SendRecord[]): Pick<CopyTrace, 'attempts' | 'status'> {
+  const attempts = toAttempts(records);
   return { attempts, status: deliveryStatus(attempts) };
 }

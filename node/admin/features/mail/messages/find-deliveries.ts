@@ -8,7 +8,7 @@ import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Deliveries, DeliveriesPort } from '#node/storage/trace/deliveries.ts';
 import type { SentMessagesPort } from '#node/storage/trace/sent-messages.ts';
-import { spoolIdOfTimeKey } from './build-trace.ts';
+import { spoolIdFromTimeKey } from './build-trace.ts';
 import { createClusterTraces, type GatewayResponse, type QueryGateways } from './cluster-traces.ts';
 import { createSentMessageFinder } from './sent-messages.ts';
 import { ROWS_MAX } from './trace-query.ts';
@@ -29,7 +29,7 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
     const matches = collectSources(
       await queryGateways({ ask: 'find', search: ciphertext, state: null, before, limit: ROWS_MAX }),
     );
-    const spoolIds = [...new Set(matches.flatMap(({ moments }) => moments.map(spoolIdOfTimeKey)))];
+    const spoolIds = [...new Set(matches.flatMap(({ moments }) => moments.map(spoolIdFromTimeKey)))];
     for (let offset = 0; offset < spoolIds.length; offset += ROWS_MAX) {
       const sources = collectSources(
         await queryGateways({ ask: 'parts', spoolIds: spoolIds.slice(offset, offset + ROWS_MAX) }),
@@ -54,11 +54,11 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
 }
 
 export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, log: Log): Promise<IpcServer> {
-  const sent = createSentMessageFinder(createClusterTraces(queryGateways));
+  const sentMessages = createSentMessageFinder(createClusterTraces(queryGateways));
   return startIpcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
     calls: {
-      sentById: ({ spoolId }) => sent.byId(spoolId),
-      sentByTopic: sent.byTopic,
+      sentById: ({ spoolId }) => sentMessages.byId(spoolId),
+      sentByTopic: sentMessages.byTopic,
       find({ ciphertext }) {
         if (!/^[0-9a-f]{64}$/.test(ciphertext))
           throw Object.assign(new Error('not a digest'), { code: 'malformed' });

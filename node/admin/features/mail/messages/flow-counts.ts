@@ -8,7 +8,7 @@ import { getDirection } from '#domain/policy/facts.ts';
 import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { isDecryptRequest } from './explain-outcome.ts';
 import { classifyProtection, type ProtectionKind } from './trace-terms.ts';
 
@@ -28,7 +28,7 @@ export interface CountedLine {
   readonly totalKeys?: readonly string[];
   /** For a delivery, the time since the message began to arrive. */
   readonly transitMs: number | null;
-  readonly logEntry: { readonly message: string; readonly facts: object } | null;
+  readonly logEntry: { readonly message: string; readonly fields: object } | null;
 }
 
 /** Whether an address is in one of our mail domains. */
@@ -74,8 +74,8 @@ type LineCounts = (Pick<CountedLine, 'keys'> & Partial<CountedLine>) | null;
 function countReceived({ event, spoolId, zone, listener, sizeBytes }: ReceiveRecord): LineCounts {
   if (event === 'refused') return { keys: ['refused'] };
   if (event !== 'received') return null;
-  const facts = { spoolId, zone, listener, sizeBytes };
-  return { keys: [`received ${zone}`], logEntry: { message: 'mail received', facts } };
+  const fields = { spoolId, zone, listener, sizeBytes };
+  return { keys: [`received ${zone}`], logEntry: { message: 'mail received', fields } };
 }
 
 function countDecided(
@@ -95,7 +95,7 @@ function countDecided(
       direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection;
     return `${direction} ${protection} ${OUTCOMES[end]}`;
   });
-  const facts = { spoolId, position, results: [...new Set(results)] };
+  const fields = { spoolId, position, results: [...new Set(results)] };
   const monitored = report.recipients.flatMap(({ reasonCodes, ruleBook: ruleSet }) =>
     monitorMatches(reasonCodes).map(
       ({ rule, effect }) =>
@@ -105,7 +105,7 @@ function countDecided(
   return {
     keys: results.map((result) => `decided ${result}`),
     ...(monitored.length > 0 && { totalKeys: [...new Set(monitored)] }),
-    logEntry: { message: 'mail decided', facts },
+    logEntry: { message: 'mail decided', fields },
   };
 }
 
@@ -123,12 +123,12 @@ function arrivalProtection(
 
 function countSent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): LineCounts {
   if (event !== 'delivered' && event !== 'deferred' && event !== 'bounced') return null;
-  const spooledMs = event === 'delivered' ? spooledAtMs(traceId) : null;
+  const spooledMs = event === 'delivered' ? parseSpoolIdTime(traceId) : null;
   // Keep only the codes, because the reply text may name the recipient.
   const code = /^[2-5]\d\d(?=[ -]|$)(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(reply)?.[0].replace('-', ' ');
   return {
     keys: [`sent ${event}`],
     transitMs: spooledMs === null ? null : Math.max(0, atMs - spooledMs),
-    logEntry: { message: `mail ${event}`, facts: { spoolId: traceId, queueId, code, tls, attempts } },
+    logEntry: { message: `mail ${event}`, fields: { spoolId: traceId, queueId, code, tls, attempts } },
   };
 }

@@ -27,7 +27,7 @@ import { type FlowQuery, type FlowStep, mergeStep } from './flow-steps.ts';
 
 const POLL_INTERVAL_MS = 2_000; // Also the maximum delay before a message appears in the log.
 const SAVE_INTERVAL_MS = 60_000; // After a crash, up to a minute of lines is read again.
-const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
+const RETENTION_HOURS = 32 * 24; // Covers the longest chart in any time zone.
 
 /** Histogram buckets, from immediate delivery to a day's delay. */
 export const TRANSIT_BOUNDS_SECONDS = [0.1, 0.25, 0.5, 1, 2.5, 5, 15, 60, 300, 1800, 3600, 21_600, 86_400];
@@ -70,7 +70,7 @@ export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInt
         addLine(tally, counted);
         const { atMs, logEntry } = counted;
         newestMs = Math.max(newestMs, atMs + 1);
-        if (logEntry && atMs >= logFromMs) log.info({ ...logEntry.facts, atMs }, logEntry.message);
+        if (logEntry && atMs >= logFromMs) log.info({ ...logEntry.fields, atMs }, logEntry.message);
       }
       tally.tails[journal] = { ...checkpoint, newestMs };
       isDirty = true;
@@ -111,7 +111,7 @@ export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInt
     /** Counts the new lines, and drops the hours that no chart shows. */
     async expire(nowMs: number): Promise<void> {
       await catchUp();
-      const oldest = nowMs / HOUR_MS - HOURS_KEPT;
+      const oldest = nowMs / HOUR_MS - RETENTION_HOURS;
       for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
     },
     close(): Promise<void> {

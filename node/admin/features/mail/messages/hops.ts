@@ -15,7 +15,7 @@ export interface Hop {
   readonly verifiedBy: 'dane' | 'mta-sts' | 'certificate' | 'fingerprint' | null;
 }
 
-const PROOFS = ['dane', 'mta-sts', 'certificate'] as const;
+const VERIFICATION_METHODS = ['dane', 'mta-sts', 'certificate'] as const;
 
 function parseTls(text: string | null): Hop['tls'] {
   if (!text) return null;
@@ -27,10 +27,10 @@ function parseTls(text: string | null): Hop['tls'] {
 export function buildHops({ received, decided, notice, sent }: MailParts): Hop[] {
   const copies = decided?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const protections = new Map(copies.map(({ queueId, protection }) => [queueId, protection]));
-  const verificationMethod = ({ queueId, proof, tls }: SendRecord): Hop['verifiedBy'] => {
+  const verificationMethod = ({ queueId, proof: recordedMethod, tls }: SendRecord): Hop['verifiedBy'] => {
     if (!tls) return null;
     if (protections.get(queueId) === 'webmail') return 'fingerprint'; // A webmail server's certificate is always pinned.
-    return PROOFS.find((method) => method === proof) ?? null;
+    return VERIFICATION_METHODS.find((method) => method === recordedMethod) ?? null;
   };
   if (notice?.result) return [];
   const hops = (notice ? noticeRecords({ notice, sent }) : sent)

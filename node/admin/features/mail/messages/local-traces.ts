@@ -25,7 +25,7 @@ export interface LocalTraces {
   readonly flow: FlowTally;
   handleQuery(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
-  scrub(scrub: RecordScrubber): Promise<void>;
+  scrub(scrubber: RecordScrubber): Promise<void>;
   /** Removes expired records from all journals and indexes. */
   expire(expiry: TraceExpiry): Promise<void>;
   close(): Promise<void>;
@@ -64,8 +64,8 @@ export async function openLocalTraces(
   async function expireReplica(owner: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
     if (await index.expire(expiry)) return;
     const replica = replicaFolders(owner);
-    const positions = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
-    if (positions.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
+    const offsetFiles = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
+    if (offsetFiles.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
     rmSync(replica.journals, { recursive: true, force: true });
     removingOwner = owner;
     replicaIndexes.delete(owner);
@@ -88,9 +88,9 @@ export async function openLocalTraces(
       const sources = [[null, ownIndex] as const, ...(await syncReplicaIndexes())];
       return { sources: await Promise.all(sources.map(([owner, index]) => queryIndex(owner, index, query))) };
     },
-    async scrub(scrub) {
-      await ownIndex.scrub(scrub);
-      for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrub);
+    async scrub(scrubber) {
+      await ownIndex.scrub(scrubber);
+      for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrubber);
     },
     async expire(expiry) {
       await flow.expire(expiry.nowMs);

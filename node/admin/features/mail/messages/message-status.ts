@@ -54,6 +54,7 @@ const STATUS_BY_OUTCOME = {
 
 interface Attempt {
   readonly outcome: keyof typeof STATUS_BY_OUTCOME;
+  /** The server's SMTP reply. */
   readonly answer: string;
 }
 
@@ -84,17 +85,18 @@ interface DecidedRecipient {
     readonly status: RecipientStatus;
     readonly webmail?: { readonly part?: string | undefined } | undefined;
   }[];
+  /** The operators' actions on the quarantined message. */
   readonly acts: readonly { readonly atMs: number; readonly act: string }[];
   readonly mailbox?: readonly { readonly act: string }[];
 }
 
 export function recipientStatus(decided: DecidedRecipient, decidedAtMs: number): RecipientStatus {
-  const { recipient, end, why, copies, acts, mailbox = [] } = decided;
+  const { recipient, end, why, copies, acts: actions, mailbox = [] } = decided;
   if (end === 'back-to-sender') return 'bounced';
   if (end === 'deleted') return 'deleted';
   if (end === 'hold') {
-    if (acts.some(({ act }) => act === 'dropped')) return 'deleted';
-    const isReleased = acts.some(({ atMs }) => atMs > decidedAtMs);
+    if (actions.some(({ act }) => act === 'dropped')) return 'deleted';
+    const isReleased = actions.some(({ atMs }) => atMs > decidedAtMs);
     return isReleased || why === 'lookup-pending' ? 'processing' : 'quarantined';
   }
   // An email with a PDF, or with a link to its attachments, stays delivered.

@@ -12,12 +12,12 @@ import { bareMessageId, classifyProtection, type TermField, toTerm } from './tra
 
 const NEXT_HOP_PATTERN = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
 
-const STATUS_AFTER = { read: 'delivered', ended: 'deleted' } as const;
+const STATUS_BY_MAILBOX_EVENT = { read: 'delivered', ended: 'deleted' } as const;
 
 const laterOutcomes = ({ notices = [], mailbox = [] }: MailParts) => [
   ...notices.map((entry) => ({ recipient: entry.notice.recipient, status: toNoticeTrace(entry).status })),
   ...mailbox.flatMap(({ act, recipient }) =>
-    act === 'read' || act === 'ended' ? [{ recipient, status: STATUS_AFTER[act] }] : [],
+    act === 'read' || act === 'ended' ? [{ recipient, status: STATUS_BY_MAILBOX_EVENT[act] }] : [],
   ),
 ];
 
@@ -26,8 +26,10 @@ export function extractSearchTerms(parts: MailParts): Set<string> {
   const trace = buildTrace('', parts);
   const recipients = new Set([
     ...trace.recipients,
-    ...(decided?.recipients.flatMap((r) => [r.recipient, ...r.copies.map(({ deliverTo }) => deliverTo)]) ??
-      []),
+    ...(decided?.recipients.flatMap((entry) => [
+      entry.recipient,
+      ...entry.copies.map(({ deliverTo }) => deliverTo),
+    ]) ?? []),
   ]);
   const terms = new Set<string>();
   const add = (field: TermField, value: string | null | undefined): void => {

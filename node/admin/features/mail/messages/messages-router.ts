@@ -7,7 +7,7 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { extractSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
-import { timeOfTimeKey } from './build-trace.ts';
+import { extractTimeMs } from './build-trace.ts';
 import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
 import { createFlowQuery, FLOW_RANGES } from './flow-steps.ts';
 import { MAIL_STATES } from './message-status.ts';
@@ -43,7 +43,8 @@ export async function listMessages(
   const deadlineMs = Date.now() + LIST_TIMEOUT_MS;
   const pages: MailPage[] = [];
   let { before } = query;
-  for (let remaining = limit; remaining > 0 && pages.length < SEARCHES_MAX; ) {
+  let remaining = limit;
+  while (remaining > 0 && pages.length < SEARCHES_MAX) {
     const page = await traces.search({ ...request, before, limit: Math.min(remaining, ROWS_MAX) });
     pages.push(page);
     remaining -= page.rows.length + (page.rejections?.length ?? 0);
@@ -55,7 +56,7 @@ export async function listMessages(
     rows: order.endsWith('atMs') ? rows : sortedRows(rows, order),
     ...(query.rejected && { rejections: pages.flatMap(({ rejections = [] }) => rejections) }),
     next: before,
-    ...(before !== null && { stoppedAtMs: timeOfTimeKey(before) }),
+    ...(before !== null && { stoppedAtMs: extractTimeMs(before) }),
     silent: mergeUnreachable(pages.flatMap(({ silent: unreachable }) => unreachable)),
   };
 }

@@ -50,12 +50,12 @@ export function serveTraces(
 ): Promise<IpcServer> {
   return startIpcServer<WebPort>(layout.traceSocket, {
     calls: {
-      async answer({ question: query }) {
+      async trace({ query }) {
         const request = traceQuerySchema.safeParse(parseJsonOrNull(query));
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
         return JSON.stringify(await local.handleQuery(request.data));
       },
-      waiting: ({ question: query }) => handleAdminRequest(query),
+      adminRequest: ({ query }) => handleAdminRequest(query),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

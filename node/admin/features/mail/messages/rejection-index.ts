@@ -7,11 +7,11 @@
 
 import { recordDeletion } from '#node/storage/trace/history-database.ts';
 import { readNewLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
-import { formatTimeKey, timeOfTimeKey } from './build-trace.ts';
+import { extractTimeMs, formatTimeKey } from './build-trace.ts';
 import {
   createRejectionFilter,
-  keyOfRejectionId,
   readRejection,
+  rejectionIdToKey,
   rejectionKey,
   type SmtpRejection,
 } from './rejections.ts';
@@ -44,7 +44,7 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
   let { oldest, newest } = timeBounds(request);
   if (before !== null && isOldestFirst && before > oldest) oldest = before;
   if (before !== null && !isOldestFirst && before < newest) newest = before;
-  const exactKey = keyOfRejectionId(request.search);
+  const exactKey = rejectionIdToKey(request.search);
   const range = exactKey
     ? { gte: PREFIX + exactKey, lte: PREFIX + exactKey }
     : { gt: PREFIX + oldest, lt: PREFIX + newest };
@@ -52,7 +52,8 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
   const matchesFilter = createRejectionFilter(request);
   const rejections: SmtpRejection[] = [];
   try {
-    for (let scanned = 0; ; ) {
+    let scanned = 0;
+    for (;;) {
       const batch = await values.nextv(BATCH_SIZE);
       if (batch.length === 0) return { rejections, next: null };
       for (const value of batch) {
@@ -76,7 +77,7 @@ export async function pruneRejections(
   const [oldest] = await store.keys({ gt: PREFIX, lt: `${PREFIX}\uffff`, limit: 1 }).all();
   if (oldest === undefined) return;
   // The oldest entry will be gone by its expiry, whether because of its age or the size limit.
-  await recordDeletion(store, timeOfTimeKey(oldest.slice(PREFIX.length)));
+  await recordDeletion(store, extractTimeMs(oldest.slice(PREFIX.length)));
   const firstRetainedKey = PREFIX + formatTimeKey(beforeMs);
   await store.clear({ gt: PREFIX, lt: firstRetainedKey });
   let count = 0;

@@ -57,10 +57,12 @@ export function readRejection(line: string): SmtpRejection | null {
   const { sender, recipients } = /^RCPT /i.test(record.sender ?? '')
     ? { sender: '', recipients: [record.sender ?? ''] }
     : record;
+  // A client that has named recipients but no sender has used the null sender.
+  const absentSender = recipients.length > 0 ? '' : null;
   return {
     ...record,
     id: `rejected.${formatTimeKey(record.atMs)}.${hash('sha256', line).slice(0, 12)}`,
-    sender: sender === null ? (recipients.length > 0 ? '' : null) : extractAddress(sender),
+    sender: sender === null ? absentSender : extractAddress(sender),
     recipients: recipients.map(extractAddress),
   };
 }
@@ -69,14 +71,19 @@ export function readRejection(line: string): SmtpRejection | null {
 export const rejectionKey = ({ atMs, id }: SmtpRejection): string => `${formatTimeKey(atMs)}!${id}`;
 
 /** The time key of the rejection with this ID, or null if the text is not such an ID. */
-export function keyOfRejectionId(text: string): string | null {
+export function rejectionIdToKey(text: string): string | null {
   const time = ID_PATTERN.exec(text)?.groups?.time;
   return time === undefined ? null : `${time}!${text}`;
 }
 
 /** A rejection has no status, protection or next hop. */
-export const canFindRejections = ({ state, status, left, encryption, server }: TraceSearch): boolean =>
-  !state && !status && !left && !encryption && !server?.trim();
+export const canFindRejections = ({
+  state,
+  status,
+  left: departureProtection,
+  encryption,
+  server,
+}: TraceSearch): boolean => !state && !status && !departureProtection && !encryption && !server?.trim();
 
 export function createRejectionFilter(request: TraceSearch): (rejection: SmtpRejection) => boolean {
   const normalize = (text = ''): string => text.trim().toLowerCase();

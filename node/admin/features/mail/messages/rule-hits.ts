@@ -4,7 +4,7 @@
  * but did not receive, which another gateway may count too.
  */
 import { z } from 'zod';
-import { formatTimeKey, spoolIdOfTimeKey } from './build-trace.ts';
+import { formatTimeKey, spoolIdFromTimeKey } from './build-trace.ts';
 import { extractSearchTerms } from './message-terms.ts';
 import type { Store } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
@@ -36,11 +36,11 @@ export async function listAdoptedSince(store: Store, sinceMs: number): Promise<s
   const prefix = termPrefix(toTerm('origin', 'elsewhere'));
   const range = { gte: prefix + formatTimeKey(sinceMs), lt: `${prefix}\uffff` };
   const keys = await store.keys({ ...range, reverse: true, limit: ADOPTED_MAX }).all();
-  return keys.map((key) => spoolIdOfTimeKey(key.slice(prefix.length)));
+  return keys.map((key) => spoolIdFromTimeKey(key.slice(prefix.length)));
 }
 
 /** Takes each gateway's records of one message. Returns a negative count for every hit that repeats another gateway's. */
-export function repeatedHits(records: readonly MailParts[]): RuleHitCount[] {
+export function offsetDuplicateHits(records: readonly MailParts[]): RuleHitCount[] {
   if (records.length < 2) return [];
   return records
     .flatMap((parts) => [...extractSearchTerms(parts)].filter((term) => /^(?:hit|monitored)!/.test(term)))
@@ -61,8 +61,10 @@ async function countTerms(
 ): Promise<RuleHitCount[]> {
   const prefix = `term!${field}!`;
   const counts: RuleHitCount[] = [];
-  for (let after = prefix; ; ) {
-    const [first] = await store.keys({ gt: after, lt: `term!${field}"`, limit: 1 }).all();
+  const end = `term!${field}"`; // `"` is the character after `!`.
+  let after = prefix;
+  for (;;) {
+    const [first] = await store.keys({ gt: after, lt: end, limit: 1 }).all();
     if (first === undefined) return counts;
     const term = first.slice(0, first.indexOf('\u0000'));
     after = `${term}\u0001`;

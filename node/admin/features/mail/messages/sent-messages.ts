@@ -13,6 +13,8 @@ import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
 
 const TOPIC_DAYS = 30;
 const CANDIDATES_MAX = 20;
+/** Captures the spool ID and copy number, without the digests that follow them. */
+const QUEUE_ID_PATTERN = /^(.+\.\d+)(?:-[0-9a-f]{12})?\.[0-9a-f]{12}$/;
 /** Outlook can send a replacement with the same subject together with the recall. */
 const REPLACEMENT_WINDOW_MS = 10_000;
 
@@ -33,11 +35,11 @@ export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'sea
         sinceMs: atMs - TOPIC_DAYS * DAY_MS,
       });
       const earlier = rows.filter((row) => row.atMs <= atMs);
-      const isRecent = (row: (typeof rows)[number]): number =>
-        Number(row.atMs > atMs - REPLACEMENT_WINDOW_MS);
+      const recentAfterMs = atMs - REPLACEMENT_WINDOW_MS;
+      const older = earlier.filter((row) => row.atMs <= recentAfterMs).sort((a, b) => b.atMs - a.atMs);
       // Of the recent ones, the first is the original.
-      earlier.sort((a, b) => isRecent(a) - isRecent(b) || (isRecent(a) ? a.atMs - b.atMs : b.atMs - a.atMs));
-      for (const { spoolId } of earlier) {
+      const recent = earlier.filter((row) => row.atMs > recentAfterMs).sort((a, b) => a.atMs - b.atMs);
+      for (const { spoolId } of [...older, ...recent]) {
         const message = await byId(spoolId);
         // The search also matches a Message-ID, which the sender chooses, and the beginning of an address.
         const match = message?.recipients.find(
@@ -81,7 +83,7 @@ function toSentRecipient({
 /** Those of a recipient's copies that are in webmail. */
 export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
   return copies.flatMap(({ queueId, deliverTo: address, protection, webmail }): OnlineCopy[] => {
-    const [, copyId] = /^(.+\.\d+)(?:-[0-9a-f]{12})?\.[0-9a-f]{12}$/.exec(queueId) ?? [];
+    const [, copyId] = QUEUE_ID_PATTERN.exec(queueId) ?? [];
     if (protection !== 'webmail' || copyId === undefined) return [];
     const copy = { item: `m.${copyId}`, address };
     if (webmail) return [{ ...webmail, ...copy }];

@@ -47,7 +47,7 @@ type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
 export function buildTimeline(parts: MailParts): TimelineEntry[] {
-  const { received, decided, sent, acts = [], holds = [], mailbox = [] } = parts;
+  const { received, decided, sent, acts: actions = [], holds = [], mailbox = [] } = parts;
   const events: TimelineEvent[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
@@ -61,18 +61,18 @@ export function buildTimeline(parts: MailParts): TimelineEntry[] {
     // The decision is recorded after the copies are queued, so a fast delivery can precede it.
     const attempts = copies.flatMap(({ queueId }) => firstAttemptMs.get(queueId) ?? []);
     const atMs = Math.min(result.atMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
-    const answer = failureCause({ rule, why });
-    const what = end === 'delivered' ? 'queued' : end;
-    events.push({ ...EMPTY_FIELDS, atMs, what, recipients: [recipient], answer });
+    const reply = failureCause({ rule, why });
+    const eventType = end === 'delivered' ? 'queued' : end;
+    events.push({ ...EMPTY_FIELDS, atMs, what: eventType, recipients: [recipient], answer: reply });
   }
-  for (const { atMs, act, recipients, by, reason } of acts) {
+  for (const { atMs, act, recipients, by, reason } of actions) {
     events.push({ ...EMPTY_FIELDS, atMs, what: `act-${act}`, recipients, by, reason });
   }
   for (const { atMs, act, recipient } of mailbox) {
     events.push({ ...EMPTY_FIELDS, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
   for (const { record, notice } of attemptRecords(parts)) {
-    const { atMs, recipients, nextHop: host, reply: answer, by = '', reason = '' } = record;
+    const { atMs, recipients, nextHop: host, reply, by = '', reason = '' } = record;
     const outcome = attemptOutcome(record);
     const proof = record.evidence && { proof: `${formatSecurity(record)}; ${record.evidence}` };
     if (outcome)
@@ -81,7 +81,7 @@ export function buildTimeline(parts: MailParts): TimelineEntry[] {
         what: `attempt-${outcome}`,
         recipients,
         host,
-        answer,
+        answer: reply,
         by,
         reason,
         ...proof,

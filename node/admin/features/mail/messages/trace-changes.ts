@@ -7,7 +7,7 @@ import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, type TraceRecord } from './trace-records.ts';
 
 interface Change {
-  readonly old: MailParts | null;
+  readonly previous: MailParts | null;
   readonly parts: MailParts;
 }
 
@@ -16,11 +16,11 @@ type Changes = Map<string, Change>;
 
 const parseParts = (stored: string | undefined): MailParts | null => (stored ? JSON.parse(stored) : null);
 
-async function currentTrace(store: Store, changes: Changes, id: string): Promise<Change> {
+async function loadCurrentTrace(store: Store, changes: Changes, id: string): Promise<Change> {
   const changed = changes.get(id);
   if (changed) return changed;
-  const old = parseParts(await store.get(`mail!${id}`));
-  return { old, parts: old ?? NO_PARTS };
+  const previous = parseParts(await store.get(`mail!${id}`));
+  return { previous, parts: previous ?? NO_PARTS };
 }
 
 export async function computeChanges(store: Store, records: readonly TraceRecord[]): Promise<Changes> {
@@ -30,13 +30,13 @@ export async function computeChanges(store: Store, records: readonly TraceRecord
   const stored = await store.getMany(recordsByMessage.map(([id]) => `mail!${id}`));
   const changes: Changes = new Map();
   for (const [i, [id, newRecords]] of recordsByMessage.entries()) {
-    const old = parseParts(stored[i]);
-    changes.set(id, { old, parts: withRecords(old ?? NO_PARTS, newRecords) });
+    const previous = parseParts(stored[i]);
+    changes.set(id, { previous, parts: withRecords(previous ?? NO_PARTS, newRecords) });
   }
   for (const { notice, sent } of [...changes.values()].map(({ parts }) => parts)) {
     if (notice?.message === undefined) continue;
-    const { old, parts } = await currentTrace(store, changes, notice.message);
-    changes.set(notice.message, { old, parts: withNotices(parts, [{ notice, sent }]) });
+    const { previous, parts } = await loadCurrentTrace(store, changes, notice.message);
+    changes.set(notice.message, { previous, parts: withNotices(parts, [{ notice, sent }]) });
   }
   for (const record of records) if (record.of === 'protect') await addDependant(store, changes, record);
   for (const [id, { parts }] of [...changes])
@@ -44,7 +44,7 @@ export async function computeChanges(store: Store, records: readonly TraceRecord
   return changes;
 }
 
-/** Notes a new message in the trace of each earlier one whose password or notification it still waits for. */
+/** Records a new message in the trace of each earlier one whose password or notification it still waits for. */
 async function addDependant(
   store: Store,
   changes: Changes,
@@ -52,24 +52,24 @@ async function addDependant(
 ): Promise<void> {
   for (const { recipient, earlierNotices = [] } of record.recipients) {
     for (const { purpose, message } of earlierNotices) {
-      const { old, parts } = await currentTrace(store, changes, message);
+      const { previous, parts } = await loadCurrentTrace(store, changes, message);
       const notices = noticesForLaterMessage(parts, recipient, purpose);
       const wasRead = parts.mailbox?.some((event) => event.act === 'read' && event.recipient === recipient);
       const usable = usableNotices(purpose, notices.map(toNoticeTrace));
       if (usable.length === 0 || wasRead || usable.some(({ status }) => status === 'delivered')) continue;
       const dependants = [...new Set([...(parts.dependants ?? []), spoolId])];
-      changes.set(message, { old, parts: { ...parts, dependants } });
+      changes.set(message, { previous, parts: { ...parts, dependants } });
     }
   }
 }
 
 async function updateDependant(store: Store, changes: Changes, earlierId: string, id: string): Promise<void> {
-  const source = await currentTrace(store, changes, earlierId);
-  const { old, parts } = await currentTrace(store, changes, id);
+  const source = await loadCurrentTrace(store, changes, earlierId);
+  const { previous, parts } = await loadCurrentTrace(store, changes, id);
   const notices = (parts.decided?.recipients ?? []).flatMap(({ recipient, earlierNotices = [] }) =>
     earlierNotices
       .filter(({ message }) => message === earlierId)
       .flatMap(({ purpose }) => noticesForLaterMessage(source.parts, recipient, purpose)),
   );
-  if (notices.length > 0) changes.set(id, { old, parts: withNotices(parts, notices) });
+  if (notices.length > 0) changes.set(id, { previous, parts: withNotices(parts, notices) });
 }

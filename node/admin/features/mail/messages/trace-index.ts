@@ -55,7 +55,7 @@ export interface TraceIndex {
   parts(spoolIds: readonly string[]): Promise<readonly StoredParts[]>;
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
   /** Removes erased addresses. The journals must be scrubbed first, and calls must not overlap. */
-  scrub(scrub: RecordScrubber): Promise<void>;
+  scrub(scrubber: RecordScrubber): Promise<void>;
   /** Removes expired records from the index and its journals. Resolves to whether any remain. Must not overlap with `scrub`. */
   expire(expiry: TraceExpiry): Promise<boolean>;
   close(): Promise<void>;
@@ -72,7 +72,7 @@ export async function openTraceIndex(
   isInternalAddress: IsInternalAddress = () => false,
 ): Promise<TraceIndex> {
   const database = await openHistoryDatabase<string>(folders.index, { writeBufferSize: WRITE_BUFFER_BYTES });
-  const { closing } = database;
+  const { closeSignal } = database;
   const expireJournals = createJournalExpirer(folders.journals);
   const writeLock = new Lock();
   let running: Promise<void> | null = null;
@@ -81,7 +81,7 @@ export async function openTraceIndex(
   async function catchUp(store: Store): Promise<void> {
     if (running) await running.catch(() => {});
     running ??= writeLock
-      .run(() => ingest(store, folders.journals, isInternalAddress, closing))
+      .run(() => ingest(store, folders.journals, isInternalAddress, closeSignal))
       .finally(() => {
         running = null;
       });
@@ -89,7 +89,7 @@ export async function openTraceIndex(
   }
   const ingestInBackground = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
-      if (!closing.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
+      if (!closeSignal.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
     });
   // Detached, because closing the database interrupts a long run and waits for it.
   const jobs = startJobs(log, [
@@ -100,8 +100,9 @@ export async function openTraceIndex(
     database.use((store) => catchUp(store).then(() => read(store)));
 
   async function deleteExpired(store: Store, expiry: TraceExpiry): Promise<void> {
-    for (let next: string | null = ''; next !== null; ) {
-      closing.throwIfAborted();
+    let next: string | null = '';
+    while (next !== null) {
+      closeSignal.throwIfAborted();
       const after: string = next;
       next = await writeLock.run(() => expireMessages(store, expiry, after));
     }
@@ -121,13 +122,13 @@ export async function openTraceIndex(
         hits: await countRuleHits(store, sinceMs),
         adopted: await listAdoptedSince(store, sinceMs),
       })),
-    async scrub(scrub) {
+    async scrub(scrubber) {
       await database.use(catchUp); // The keys of another format would not be scrubbed.
-      await database.rewrite(() => withoutErased(scrub));
+      await database.rewrite(() => withoutErased(scrubber));
     },
     async expire(expiry) {
       await query((store) => deleteExpired(store, expiry));
-      const hasLines = await expireJournals(expiry, closing);
+      const hasLines = await expireJournals(expiry, closeSignal);
       if (await database.needsRewrite(expiry))
         await database.rewrite((store) => withoutOrphanedTerms(store, expiry.beforeMs));
       return hasLines || database.use(hasRecords);
@@ -167,7 +168,8 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
 async function reindex(store: Store, closing: AbortSignal): Promise<void> {
   const reindexed = await store.get('reindexed');
   if (reindexed === undefined) for (const prefix of DERIVED_PREFIXES) await store.clear(prefixRange(prefix));
-  for (let after = reindexed ?? 'mail!'; ; ) {
+  let after = reindexed ?? 'mail!';
+  for (;;) {
     closing.throwIfAborted();
     const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
     const last = entries.at(-1);
@@ -211,11 +213,11 @@ async function ingest(
 async function buildWrites(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
   const writes: Write[] = [];
   const allTerms = new Set<string>();
-  for (const [id, { old, parts }] of await computeChanges(store, records)) {
+  for (const [id, { previous, parts }] of await computeChanges(store, records)) {
     const terms = extractSearchTerms(parts);
     let keys = indexKeys(parts, id, terms);
-    if (old) {
-      const oldKeys = new Set(indexKeys(old, id));
+    if (previous) {
+      const oldKeys = new Set(indexKeys(previous, id));
       const newKeys = new Set(keys);
       for (const key of oldKeys.difference(newKeys)) writes.push({ type: 'del', key });
       keys = [...newKeys.difference(oldKeys)];

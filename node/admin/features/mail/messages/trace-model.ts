@@ -90,6 +90,7 @@ export interface RecipientTrace {
   /** The cause of a quarantine or bounce, as a code or text. */
   readonly why: string;
   readonly copies: readonly CopyTrace[];
+  /** The operators' actions while the message was quarantined. */
   readonly acts: readonly QuarantineActionTrace[];
   /** Webmail events, oldest first. Absent if the message did not go to webmail. */
   readonly mailbox?: readonly MailboxEvent[];
@@ -195,7 +196,7 @@ export const failureCause = ({ rule, why }: Pick<RecipientTrace, 'rule' | 'why'>
   rule !== null && why === 'no-rule-matches' ? 'bounced-by-rule' : why;
 
 export function toMailRow(trace: MailTrace): MailRow {
-  const copies = trace.decision?.recipients.flatMap((r) => r.copies) ?? [];
+  const copies = trace.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const verdict = trace.decision?.verdict;
   const mailboxes = trace.decision?.recipients.flatMap(({ mailbox }) => (mailbox ? [mailbox] : [])) ?? [];
   return {

@@ -35,7 +35,7 @@ export function withRecords(parts: MailParts, records: readonly TraceRecord[]): 
   return withLists(merged, {
     sent: records.flatMap(({ of: source, record }) => (source === 'send' ? [record] : [])),
     acts: records.flatMap(({ of: source, record }) => (source === 'web' ? [record] : [])),
-    looks: records.flatMap(({ of: source, record }) => (source === 'look' ? [record] : [])),
+    looks: records.flatMap(({ of: source, record }) => (source === 'replay' ? [record] : [])),
     mailbox: records.flatMap(({ of: source, record }) => (source === 'mailbox' ? [record] : [])),
   });
 }
@@ -55,11 +55,14 @@ export function mergeParts(a: MailParts, b: MailParts): MailParts {
 /** A part released from quarantine is decided again, for its own recipients only. */
 function applyDecision(parts: MailParts, record: DecisionRecord): MailParts {
   const { decided } = parts;
-  const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
+  const earlier = (decided?.recipients ?? []).map((entry) => ({
+    ...entry,
+    atMs: entry.atMs ?? decided?.atMs ?? 0,
+  }));
   const redecided = new Set(record.recipients.map(({ recipient }) => recipient));
   const isDecided = ({ recipient }: { recipient: string }): boolean => redecided.has(recipient);
   const endedQuarantines = earlier
-    .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
+    .filter((entry) => entry.end === 'hold' && entry.atMs < record.atMs && isDecided(entry))
     .map(
       ({ atMs, recipient, why, rule, ruleBook: ruleSet }): EarlierQuarantine => ({
         atMs,
@@ -70,8 +73,8 @@ function applyDecision(parts: MailParts, record: DecisionRecord): MailParts {
       }),
     );
   const recipients = [
-    ...earlier.filter((r) => !isDecided(r)),
-    ...record.recipients.map((r) => withEarlierNotices(withExtraCopies(r, earlier), earlier)),
+    ...earlier.filter((entry) => !isDecided(entry)),
+    ...record.recipients.map((entry) => withEarlierNotices(withExtraCopies(entry, earlier), earlier)),
   ];
   const holds = trimQuarantineRecords([...(parts.holds ?? []), ...endedQuarantines]);
   const ciphertexts = [...new Set([...(decided?.ciphertexts ?? []), ...(record.ciphertexts ?? [])])];
@@ -110,7 +113,7 @@ function withLists(parts: MailParts, additions: Lists): MailParts {
     ...(list(parts) ?? []),
     ...(list(additions) ?? []),
   ];
-  const acts = sortedUnique(
+  const actions = sortedUnique(
     concat((lists) => lists.acts),
     ({ atMs, holdId }) => `${atMs} ${holdId}`,
   );
@@ -125,7 +128,7 @@ function withLists(parts: MailParts, additions: Lists): MailParts {
     received: parts.received,
     decided: parts.decided,
     sent: trimAttempts(concat((lists) => lists.sent)),
-    ...(acts.length > 0 && { acts }),
+    ...(actions.length > 0 && { acts: actions }),
     ...(holds.length > 0 && { holds }),
     ...(mailbox.length > 0 && { mailbox }),
     ...(parts.notice && { notice: parts.notice }),

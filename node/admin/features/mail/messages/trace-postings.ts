@@ -103,7 +103,9 @@ export function unionPostings(lists: readonly Postings[], { compare }: Direction
       const firsts = await Promise.all(lists.map((item) => item.firstAfter(bound)));
       return firsts.reduce((a, b) => (a === null || (b !== null && compare(b, a) < 0) ? b : a), null);
     },
-    close: async () => void (await Promise.all(lists.map((item) => item.close()))),
+    async close() {
+      await Promise.all(lists.map((item) => item.close()));
+    },
   };
 }
 
@@ -118,9 +120,9 @@ export async function* intersectPostings(
   for (;;) {
     let candidate: string | null = null;
     let matchingLists = 0;
-    for (let n = 0; matchingLists < lists.length; n = (n + 1) % lists.length) {
+    for (let listIndex = 0; matchingLists < lists.length; listIndex = (listIndex + 1) % lists.length) {
       steps.remaining -= 1;
-      const next = await (lists[n] as Postings).firstAfter(bound);
+      const next = await (lists[listIndex] as Postings).firstAfter(bound);
       if (next === null) return;
       matchingLists = next === candidate ? matchingLists + 1 : 1;
       candidate = next;

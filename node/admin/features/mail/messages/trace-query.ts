@@ -82,6 +82,7 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     /** Absent for the shared rule set. */
     organisation: z.string().max(TEXT_CHARS_MAX).optional(),
     version: z.number().int(),
+    /** How many messages to evaluate at most. */
     mailsMax: z.number().int().positive(),
     sinceMs: z.number(),
   }),

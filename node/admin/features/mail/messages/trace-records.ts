@@ -49,6 +49,7 @@ const decidedSchema = z.looseObject({
     z.object({
       recipient: z.string(),
       rule: z.string().nullable(),
+      /** The rule set that applied. */
       ruleBook: z.object({ organisation: z.string(), position: z.string() }).optional(),
       reasons: z.array(z.string()),
       reasonCodes: z
@@ -56,6 +57,7 @@ const decidedSchema = z.looseObject({
           z.custom<Reason>((reason) => typeof reason === 'string' || typeof Object(reason).code === 'string'),
         )
         .optional(),
+      /** The pipeline's result for this recipient. */
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
       /** The cause of a quarantine or bounce. */
       why: z.string(),
@@ -178,6 +180,7 @@ export const mailPartsSchema = z.object({
   received: receivedSchema.nullable(),
   decided: decidedSchema.nullable(),
   sent: z.array(sentSchema).readonly(),
+  /** The operators' actions on quarantined parts. */
   acts: z.array(quarantineActionSchema).readonly().optional(),
   holds: z.array(earlierQuarantineSchema).readonly().optional(),
   /** Who replayed the decision. */
@@ -194,7 +197,7 @@ export type MailParts = Readonly<z.infer<typeof mailPartsSchema>>;
 
 export const NO_PARTS: MailParts = { received: null, decided: null, sent: [] };
 
-/** `of` names the record's source: a journal, or a kind of record within one. `look` is a replay of the decision. */
+/** `source` is a journal, or a kind of record within one. */
 export type TraceRecord =
   | { readonly of: 'receive'; readonly spoolId: string; readonly record: ReceivedRecord }
   | { readonly of: 'protect'; readonly spoolId: string; readonly record: DecisionRecord }
@@ -202,7 +205,7 @@ export type TraceRecord =
   | { readonly of: 'web'; readonly spoolId: string; readonly record: QuarantineActionRecord }
   | { readonly of: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
   | { readonly of: 'notice'; readonly spoolId: string; readonly record: NoticeParts['notice'] }
-  | { readonly of: 'look'; readonly spoolId: string; readonly record: AccessRecord };
+  | { readonly of: 'replay'; readonly spoolId: string; readonly record: AccessRecord };
 
 /** Notes whether each copy for another address stays inside. It is stored, because the mail domains may change later. */
 export function withCopyZones(
@@ -252,7 +255,7 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
     }
     case 'web': {
       const access = accessSchema.safeParse(value).data;
-      if (access) return { of: 'look', spoolId: access.spoolId, record: access };
+      if (access) return { of: 'replay', spoolId: access.spoolId, record: access };
       const { data } = quarantineActionSchema.safeParse(value);
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }

@@ -3,7 +3,7 @@ import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { type EditRows, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { deleteUnusedAddresses } from './address-list.ts';
-import { formatTimeKey, spoolIdOfTimeKey, timeOfTimeKey } from './build-trace.ts';
+import { extractTimeMs, formatTimeKey, spoolIdFromTimeKey } from './build-trace.ts';
 import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
@@ -15,7 +15,7 @@ function retainedSinceMs({
   received,
   decided,
   sent,
-  acts = [],
+  acts: actions = [],
   mailbox = [],
   looks: replays = [],
   notice,
@@ -25,7 +25,7 @@ function retainedSinceMs({
     records.reduce((latestMs, record) => Math.max(latestMs, record?.atMs ?? 0), 0);
   // In a cluster, the other records may be on another gateway.
   const events = [...mailbox, ...replays, ...notices.map((entry) => entry.notice)];
-  return latest([received, decided, notice ?? null, ...sent, ...acts]) || latest(events);
+  return latest([received, decided, notice ?? null, ...sent, ...actions]) || latest(events);
 }
 
 /** Deletes one batch of the messages after this time key. Returns where to continue, or null at the end. */
@@ -36,10 +36,10 @@ export async function expireMessages(
 ): Promise<string | null> {
   const range = { gt: `time!${after}`, lt: `time!${formatTimeKey(beforeMs)}`, limit: EXPIRE_BATCH_SIZE };
   const timeKeys = (await store.keys(range).all()).map((key) => key.slice('time!'.length));
-  const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdOfTimeKey(timeKey)}`));
+  const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdFromTimeKey(timeKey)}`));
   let oldestMs = Number.POSITIVE_INFINITY;
   const keys = timeKeys.flatMap((timeKey, i) => {
-    const spoolId = spoolIdOfTimeKey(timeKey);
+    const spoolId = spoolIdFromTimeKey(timeKey);
     const parts = stored[i] ? (JSON.parse(stored[i]) as MailParts) : NO_PARTS;
     const sinceMs = retainedSinceMs(parts);
     if (sinceMs >= beforeMs || waiting.has(spoolId)) return [];
@@ -68,10 +68,10 @@ export function withoutOrphanedTerms(store: Store, beforeMs: number): EditRows<s
   const extractTimeKey = (key: string): string => key.slice(key.indexOf('\u0000') + 1);
   return async (rows) => {
     const expiredTerms = rows.filter(
-      ([key]) => key.startsWith('term!') && timeOfTimeKey(extractTimeKey(key)) < beforeMs,
+      ([key]) => key.startsWith('term!') && extractTimeMs(extractTimeKey(key)) < beforeMs,
     );
     const exists = await store.hasMany(
-      expiredTerms.map(([key]) => `mail!${spoolIdOfTimeKey(extractTimeKey(key))}`),
+      expiredTerms.map(([key]) => `mail!${spoolIdFromTimeKey(extractTimeKey(key))}`),
     );
     const orphans = new Set(expiredTerms.filter((_, i) => !exists[i]));
     return withAddresses(rows.filter((row) => !orphans.has(row)));

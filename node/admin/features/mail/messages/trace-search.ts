@@ -7,7 +7,7 @@
  */
 import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findAddressesContaining, isKnownTerm } from './address-list.ts';
-import { formatTimeKey, spoolIdOfTimeKey, toTimeKey } from './build-trace.ts';
+import { formatTimeKey, spoolIdFromTimeKey, toTimeKey } from './build-trace.ts';
 import type { MailState, MessageStatus } from './message-status.ts';
 import type { EncryptionFilter, MessageDirection } from './message-summary.ts';
 import { extractSearchTerms } from './message-terms.ts';
@@ -217,11 +217,11 @@ async function filterTimeKeys(
   timeKeys: readonly string[],
   filters: readonly Filter[],
 ): Promise<string[]> {
-  const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdOfTimeKey(timeKey)}`));
+  const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdFromTimeKey(timeKey)}`));
   return timeKeys.filter((timeKey, i) => {
     const json = stored[i];
     const terms = json === undefined ? new Set<string>() : extractSearchTerms(JSON.parse(json) as MailParts);
-    return filters.every(({ matches }) => matches(terms, spoolIdOfTimeKey(timeKey)));
+    return filters.every(({ matches }) => matches(terms, spoolIdFromTimeKey(timeKey)));
   });
 }
 

@@ -36,7 +36,7 @@ import {
   FIND_CANDIDATES,
   GET_OUTLINE,
   GET_PREVIEW,
-  LIST_HELD,
+  LIST_QUARANTINED,
   LIST_QUEUED,
   type QueueRefusal,
 } from './queue-protocol.ts';
@@ -81,7 +81,7 @@ export function createClusterQueue(
   gateways: OtherGateways,
   queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
-  const peerClient = { waiting: queryQueue };
+  const peerClient = { adminRequest: queryQueue };
 
   /** Gateways running an earlier version reject sorting and paging, so they are queried again with their maximum limit. */
   async function queryLists<Query extends PageQuery, Response>(
@@ -90,7 +90,8 @@ export function createClusterQueue(
     defaultOrder: NonNullable<Query['order']>,
   ): Promise<GatewayList<Response>[]> {
     const { order = defaultOrder, after } = query;
-    const queryNode = (node: string, question: Query) => sendRequest(peerClient, node, request, { question });
+    const queryNode = (node: string, listQuery: Query) =>
+      sendRequest(peerClient, node, request, { question: listQuery });
     const legacyNodes = new Set<string>();
     const responses = await gateways.queryAll(async (node) => {
       const page = await queryNode(node, { ...query, order, after });
@@ -121,7 +122,7 @@ export function createClusterQueue(
 
   async function locate(location: 'queued' | 'held', input: string): Promise<LocatedMessage> {
     const local = localQueue
-      .candidates(location, input)
+      .findCandidates(location, input)
       .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
     const notFoundText = refusalText(location === 'held' ? 'quarantine.notFound' : 'queue.notFound');
     if (gateways.isStandalone || local.some(({ id }) => id === input))
@@ -156,7 +157,7 @@ export function createClusterQueue(
     const { id, node } = located;
     const response =
       node === null
-        ? { candidates: localQueue.candidates('held', id) }
+        ? { candidates: localQueue.findCandidates('held', id) }
         : await queryOwner(located, FIND_CANDIDATES, { where: 'held', typed: id });
     return response.candidates.some((part) => part.id === id);
   }
@@ -176,7 +177,7 @@ export function createClusterQueue(
     explainRoute: async (address, via) => localQueue.explainRoute(address, via),
     async listQueuedEverywhere({ isHereOnly, ...query }) {
       const responses = isHereOnly ? [] : await queryLists(LIST_QUEUED, query, 'queuedAtMs');
-      const { lists, ...gaps } = collectLists(await localQueue.queued(query), responses, (response) =>
+      const { lists, ...gaps } = collectLists(await localQueue.listQueued(query), responses, (response) =>
         'queued' in response ? response.queued : null,
       );
       return { ...mergeQueueLists(lists, query), ...gaps };
@@ -202,11 +203,11 @@ export function createClusterQueue(
         silent: unreachable,
       };
     },
-    held: async () => localQueue.held(),
+    listQuarantined: async () => localQueue.listQuarantined(),
     async listQuarantinedEverywhere({ isHereOnly, ...query }) {
-      const responses = isHereOnly ? [] : await queryLists(LIST_HELD, query, 'heldAtMs');
+      const responses = isHereOnly ? [] : await queryLists(LIST_QUARANTINED, query, 'heldAtMs');
       const { lists, ...gaps } = collectLists(
-        filterQuarantineRows(localQueue.held(), query),
+        filterQuarantineRows(localQueue.listQuarantined(), query),
         responses,
         (response) => ('held' in response ? response.held : null),
       );
@@ -249,12 +250,17 @@ export function createClusterQueue(
  * of a request. A retry must then not release a message either.
  */
 export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): QueueService {
-  function guarded<T>(act: string, ids: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
-    const releases = act === 'release' || act === 'pastRule';
+  function withApprovalIfRequired<T>(
+    action: string,
+    ids: readonly string[],
+    by: Actor,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    const releases = action === 'release' || action === 'pastRule';
     // Use the read model only, so that messages can be released while the ledger is down.
     if (!releases || !deps.models.approvals.isRequiredFor('release-held-mail')) return run();
     const messageIds = [...new Set(ids)].sort().join(', ');
-    const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: messageIds };
+    const about = { [action === 'pastRule' ? 'pastRule' : 'mails']: messageIds };
     return withApproval(deps, { act: 'release-held-mail', about }, by, run);
   }
   const restrictRetry = <Request>(request: Request): Request =>
@@ -263,9 +269,10 @@ export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): Que
       : request;
   return {
     ...queue,
-    act: (request, by) => guarded(request.act, [request.id], by, () => queue.act(restrictRetry(request), by)),
+    act: (request, by) =>
+      withApprovalIfRequired(request.act, [request.id], by, () => queue.act(restrictRetry(request), by)),
     actOnMany: (request, by) =>
-      guarded(request.act, request.ids, by, () => queue.actOnMany(restrictRetry(request), by)),
+      withApprovalIfRequired(request.act, request.ids, by, () => queue.actOnMany(restrictRetry(request), by)),
   };
 }
 
@@ -288,16 +295,18 @@ function queueHandler<Params, Response>(
 /** Serves the requests of other gateways about local waiting messages. */
 export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
   return [
-    queueHandler(LIST_HELD, async ({ question }) => ({
-      held: filterQuarantineRows(localQueue.held(), question),
+    queueHandler(LIST_QUARANTINED, async ({ question: listQuery }) => ({
+      held: filterQuarantineRows(localQueue.listQuarantined(), listQuery),
     })),
-    queueHandler(LIST_QUEUED, async ({ question }) => ({ queued: await localQueue.queued(question) })),
+    queueHandler(LIST_QUEUED, async ({ question: listQuery }) => ({
+      queued: await localQueue.listQueued(listQuery),
+    })),
     queueHandler(ACT_ON_DOMAIN, async ({ request, by }) => ({
       done: true as const,
       messages: await localQueue.applyForDomain(request, by),
     })),
     queueHandler(FIND_CANDIDATES, async ({ where: location, typed: idPrefix }) => ({
-      candidates: localQueue.candidates(location, idPrefix).slice(0, CANDIDATES_MAX),
+      candidates: localQueue.findCandidates(location, idPrefix).slice(0, CANDIDATES_MAX),
     })),
     queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
     queueHandler(GET_PREVIEW, async ({ holdId, by }) => ({ preview: await localQueue.preview(holdId, by) })),

@@ -1,8 +1,8 @@
 /**
  * This gateway's waiting messages: the outgoing queue, plus spooled and quarantined messages. The queue is listed from
  * its journal, and commands are files that `send` picks up. A command is recorded before it runs, except one for a
- * spooled message. A part is a message's copy for some of its recipients. `pastRule` releases a part and skips
- * the rule that quarantined it.
+ * spooled message. A part is a message's copy for some of its recipients. The action `pastRule` releases a part and
+ * skips the rule that quarantined it. `giveBack` and `sendBack` bounce it.
  */
 
 import {
@@ -54,11 +54,11 @@ import {
 } from './queue-types.ts';
 import {
   buildQueuedList,
+  createUnreadRow,
   type ListedMessage,
   NO_QUEUE_FILTERS,
   pendingRecipients,
   toQueuedRow,
-  unreadRow,
   withSpooled,
 } from './queued-messages.ts';
 import { awaitReleaseOutcome } from './release-outcome.ts';
@@ -121,8 +121,8 @@ const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, 
   unread: ['unavailable', 'queue.recipientsUnknown'],
 };
 
-export const isQuarantineAction = (act: ActionRequest['act']): act is QuarantineAction =>
-  (QUARANTINE_ACTIONS as readonly string[]).includes(act);
+export const isQuarantineAction = (action: ActionRequest['act']): action is QuarantineAction =>
+  (QUARANTINE_ACTIONS as readonly string[]).includes(action);
 
 const toQueuedPart = (message: ListedMessage): QueuedPart => ({
   id: message.queueId,
@@ -144,11 +144,11 @@ export function createLocalQueue(
   /** The spool is read first, so that a message that moves on meanwhile is not missed. */
   function listQueuedParts(): QueuedPart[] {
     const spooled = spool.listCached();
-    const { described, undescribed } = listQueue(layout);
+    const { journaled, unjournaledIds } = listQueue(layout);
     return [
       ...spooled.map((message) => ({ ...toQueuedPart(message), spooled: message })),
-      ...described.map((state) => ({ ...toQueuedPart(state), isReport: state.kind !== 'mail' })),
-      ...undescribed.map((id) => ({ id, sender: null, recipients: [] })),
+      ...journaled.map((state) => ({ ...toQueuedPart(state), isReport: state.kind !== 'mail' })),
+      ...unjournaledIds.map((id) => ({ id, sender: null, recipients: [] })),
     ];
   }
 
@@ -183,11 +183,12 @@ export function createLocalQueue(
     type: MessageAction['type'],
     { id, sender, recipients }: RecordedPart,
     by: Actor,
-    pastRule: string | null = null,
+    skippedRule: string | null = null,
   ): Promise<void> {
     const details = { part: id, sender, recipients, at: by.atMs };
-    const act = type === 'HeldMailReleased' ? { type, pastRule, ...details } : { type, ...details };
-    const command = { type: 'RecordAct', act } as const;
+    const action =
+      type === 'HeldMailReleased' ? { type, pastRule: skippedRule, ...details } : { type, ...details };
+    const command = { type: 'RecordAction', act: action } as const;
     await perform(deps, messageActionsDecider, mailStream(extractSpoolId(id) ?? id), command, by);
   }
 
@@ -205,7 +206,7 @@ export function createLocalQueue(
     tryRecording(() => recordAction(type, part, by), type, part.id, by);
 
   async function actOnQueued(
-    act: QueuedAction,
+    action: QueuedAction,
     { id: input, text }: ActionRequest,
     by: Actor,
   ): Promise<undefined> {
@@ -214,68 +215,74 @@ export function createLocalQueue(
     const spooled = resolved.spooled && (await spool.withEnvelope(resolved.spooled));
     const part = spooled ? toQueuedPart(spooled) : resolved;
     // Refused before it is recorded, because a gateway that takes over would carry out the recorded bounce.
-    if (act === 'giveBack' && (part.sender === null || part.isReport) && part.recipients.length > 0)
+    if (action === 'giveBack' && (part.sender === null || part.isReport) && part.recipients.length > 0)
       throw new AdminRefusal(...OUTCOME_REFUSALS['no-sender']);
-    const isIrreversible = act === 'remove' || act === 'giveBack';
+    const isIrreversible = action === 'remove' || action === 'giveBack';
     const record = (): Promise<unknown> =>
-      (isIrreversible ? recordAction : recordIfPossible)(EVENTS[act], part, by);
+      (isIrreversible ? recordAction : recordIfPossible)(EVENTS[action], part, by);
     let outcome: Outcome;
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
       if (isIrreversible) await requireWritableLog();
-      checkLogFormatFor(deps, EVENTS[act]);
-      outcome = await applyToSpooled(spoolPorts, spooled, { act, text }, by);
+      checkLogFormatFor(deps, EVENTS[action]);
+      outcome = await applyToSpooled(spoolPorts, spooled, { act: action, text }, by);
       if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, by);
     } else {
       await record();
       const args = { queueId: part.id, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
-      const result = await runQueueCommand(layout, { command: COMMANDS[act], ...args }, Date.now());
+      const result = await runQueueCommand(layout, { command: COMMANDS[action], ...args }, Date.now());
       outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
     }
     // A `retry` counts as successful if the message has just left the queue.
-    if (outcome !== 'done' && !(act === 'retry' && outcome === 'too-late'))
+    if (outcome !== 'done' && !(action === 'retry' && outcome === 'too-late'))
       throw new AdminRefusal(...OUTCOME_REFUSALS[outcome]);
   }
 
   /** Resolves to null if the command is on disk but `send` has not reported its result. */
   async function applyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
-    const { act, domain, text } = request;
+    const { act: action, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
     const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
     const args = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
-    const command = { command: 'each', act: COMMANDS[act], ...args } as const;
+    const command = { command: 'each', act: COMMANDS[action], ...args } as const;
     const result = await runQueueCommand(layout, command, Date.now());
     return result && sumCommandResults([spooled, result]);
   }
 
   /** Called only on the gateway where the command was issued. */
-  async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
+  async function recordForDomain({ act: action, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
     const listing = await listWhenJournaled(layout);
     const messageCount = buildQueuedList(listing, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
-    const details = { type: 'DomainQueueActed', act, domain, mails: messageCount, at: by.atMs } as const;
+    const details = {
+      type: 'DomainQueueActed',
+      act: action,
+      domain,
+      mails: messageCount,
+      at: by.atMs,
+    } as const;
     const stream = domainQueueStream(domain.toLowerCase());
     const record = () =>
-      perform(deps, messageActionsDecider, stream, { type: 'RecordAct', act: details }, by);
-    if (act === 'remove' || act === 'giveBack') await record();
-    else await tryRecording(record, act, domain, by);
+      perform(deps, messageActionsDecider, stream, { type: 'RecordAction', act: details }, by);
+    if (action === 'remove' || action === 'giveBack') await record();
+    else await tryRecording(record, action, domain, by);
   }
 
   async function actOnQuarantined(
-    act: QuarantineAction,
+    action: QuarantineAction,
     { id, text = '' }: ActionRequest,
     by: Actor,
   ): Promise<ReleaseOutcome | undefined> {
     const part = resolveShortId(id, findQuarantinedParts(id), 'quarantine.notFound');
     if (part.isInQueue) {
-      if (act === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
-      await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[act], { act, id: part.id, text }, by);
-      return act === 'drop'
+      if (action === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
+      await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[action], { act: action, id: part.id, text }, by);
+      return action === 'drop'
         ? undefined
-        : { end: act === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
+        : { end: action === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
     }
     const requestedAtMs = Date.now();
-    switch (act) {
+    switch (action) {
       case 'release':
         await recordIfPossible('HeldMailReleased', part, by);
         release(part, { pastRule: null });
@@ -301,7 +308,7 @@ export function createLocalQueue(
     const { actor, reason, atMs } = by;
     const record = {
       event: 'acted',
-      act: TRACED_ACTIONS[act],
+      act: TRACED_ACTIONS[action],
       atMs,
       spoolId,
       holdId,
@@ -310,7 +317,7 @@ export function createLocalQueue(
       reason,
     };
     deps.journal.write(record satisfies Omit<QuarantineActionRecord, 'event'> & { event: string });
-    return act === 'drop' ? undefined : awaitReleaseOutcome(deps, part, requestedAtMs);
+    return action === 'drop' ? undefined : awaitReleaseOutcome(deps, part, requestedAtMs);
   }
 
   /** `protect` picks the request up within a second. */
@@ -321,13 +328,13 @@ export function createLocalQueue(
   return {
     async list(): Promise<QueuedRow[]> {
       const spooled = await spool.list();
-      const { described, undescribed } = await listWhenJournaled(layout);
+      const { journaled, unjournaledIds } = await listWhenJournaled(layout);
       return [
-        ...withSpooled(described, spooled).map(toQueuedRow),
-        ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
+        ...withSpooled(journaled, spooled).map(toQueuedRow),
+        ...unjournaledIds.map((queueId) => createUnreadRow(queueId, Date.now())),
       ];
     },
-    async queued(query: QueuedQuery): Promise<QueuedList> {
+    async listQueued(query: QueuedQuery): Promise<QueuedList> {
       const spooled = await spool.list();
       return buildQueuedList(await listWhenJournaled(layout), query, spooled);
     },
@@ -338,10 +345,10 @@ export function createLocalQueue(
     },
     recordForDomain,
     applyForDomain,
-    held: () =>
+    listQuarantined: () =>
       [...listQuarantineRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
     /** The messages that an ID prefix matches. A full ID matches only itself. */
-    candidates(location: 'queued' | 'held', input: string): MessageCandidate[] {
+    findCandidates(location: 'queued' | 'held', input: string): MessageCandidate[] {
       const parts: MessageCandidate[] = location === 'held' ? findQuarantinedParts(input) : listQueuedParts();
       return matchShortId(input, parts).map(({ id, recipients }) => ({ id, recipients }));
     },
@@ -349,7 +356,7 @@ export function createLocalQueue(
       const { holdId, isInQueue } = resolveShortId(input, findQuarantinedParts(input), 'quarantine.notFound');
       if (isInQueue) throw new AdminRefusal('not-allowed', 'quarantine.processedNoOutline');
       return deps.quarantine.outline({ holdId }).catch((error: Error) => {
-        throw error instanceof IpcError ? readRefusal(error) : error;
+        throw error instanceof IpcError ? toReadRefusal(error) : error;
       });
     },
     async preview(holdId: string, by: Actor): Promise<MessagePreview> {
@@ -358,7 +365,7 @@ export function createLocalQueue(
       // `protect` compares the event's time with this gateway's clock.
       await recordAction('HeldMailPreviewed', { ...row, id: holdId }, { ...by, atMs: Date.now() });
       return deps.quarantine.preview({ holdId, requestId: by.requestId }).catch((error: Error) => {
-        throw error instanceof IpcError ? readRefusal(error) : error;
+        throw error instanceof IpcError ? toReadRefusal(error) : error;
       });
     },
     act: (request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined> =>
@@ -378,7 +385,7 @@ export function previewProblem({ holdId, kind }: QuarantineRow): AdminRefusal | 
 export const withSilentGateways = (problem: RefusalText, gateways: readonly string[]): RefusalText =>
   gateways.length > 0 ? refusalText('queue.gatewaysNotResponding', { problem, gateways }) : problem;
 
-function readRefusal(error: IpcError): Error {
+function toReadRefusal(error: IpcError): Error {
   if (error.code === 'not-allowed')
     return new AdminRefusal('not-allowed', 'quarantine.notOpened', { detail: error.message });
   if (error.code === 'unknown') return new AdminRefusal('unknown', 'quarantine.notFound');

@@ -12,7 +12,7 @@ export const CURSOR_CHARS_MAX = 500; // Text, time and the longest ID.
 /** `field` is the row field to sort by. */
 export type CursorGetter<Row> = (row: Row, field: string) => string;
 
-const toSortable = (number: number): string => String(Math.floor(number)).padStart(TIME_DIGITS, '0');
+const toSortable = (value: number): string => String(Math.floor(value)).padStart(TIME_DIGITS, '0');
 
 function buildCursor(text: string | undefined, atMs: number, id: string): string {
   const sortText = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
@@ -21,8 +21,9 @@ function buildCursor(text: string | undefined, atMs: number, id: string): string
 
 export const queuedCursor: CursorGetter<QueuedRow> = (row, field) => {
   const { sender, waiting, lastAnswer, attempts, nextAttemptMs, queuedAtMs, queueId } = row;
-  const number = { attempts, nextAttemptMs }[field] ?? null;
-  const text = number === null ? { sender, recipients: waiting[0], lastAnswer }[field] : toSortable(number);
+  const numericValue = { attempts, nextAttemptMs }[field] ?? null;
+  const text =
+    numericValue === null ? { sender, recipients: waiting[0], lastAnswer }[field] : toSortable(numericValue);
   return buildCursor(text, queuedAtMs, queueId);
 };
 

@@ -35,7 +35,7 @@ export function createDigestService(deps: ServiceDeps): DigestService {
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (external.length > 0)
         throw new AdminRefusal('not-allowed', 'quarantine.externalRecipients', { addresses: external });
-      const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
+      const setAt = toWallTime(by.atMs, settings?.zone ?? 'UTC');
       const command = { type: 'SetHeldDigest', settings, setAt } as const;
       await perform(deps, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, by);
     },
@@ -43,7 +43,7 @@ export function createDigestService(deps: ServiceDeps): DigestService {
 }
 
 /** Throws for an unknown time zone. */
-function wallTime(atMs: number, zone: string): WallTime {
+function toWallTime(atMs: number, zone: string): WallTime {
   let format: Intl.DateTimeFormat;
   try {
     // The Swedish locale formats times like ISO 8601.
@@ -68,7 +68,7 @@ export function createDigestJob(deps: DigestDeps): () => Promise<void> {
     if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
     const state = await loadState(ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM);
     if (state.settings === null) return;
-    const now = wallTime(nowMs(), state.settings.zone);
+    const now = toWallTime(nowMs(), state.settings.zone);
     if (now.day === emptyDay || !isDigestDue(state, now)) return;
     const quarantine = await deps.queue.listQuarantinedEverywhere(
       quarantineQuerySchema.parse({ limit: LISTED_MAX }),
@@ -87,26 +87,30 @@ async function sendDigest(
 ): Promise<void> {
   const { node } = deps.settings;
   const atMs = deps.nowMs();
-  const command = { type: 'TellHeld' as const, day, mails: quarantine.total, at: atMs };
+  const command = { type: 'RecordDigestSent' as const, day, mails: quarantine.total, at: atMs };
   const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
   const result = await execute(deps.ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, meta);
   if (result.kind === 'refused' || result.events.length === 0) return; // Another gateway sends it.
   for (const to of settings.to) {
     const language = deps.models.users.findDomain(to)?.settings.language ?? 'en';
     const subject = noticeTexts(language)('quarantineDigest.subject', { count: quarantine.total });
-    await sendInternalNotice(deps, { to, subject, lines: digestLines(quarantine, language, settings.zone) });
+    await sendInternalNotice(deps, {
+      to,
+      subject,
+      lines: formatDigestLines(quarantine, language, settings.zone),
+    });
   }
 }
 
 /** Lists addresses, rule and time of each message, but never a subject. */
-function digestLines(quarantine: ClusterQuarantineList, language: Language, zone: string): string[] {
+function formatDigestLines(quarantine: ClusterQuarantineList, language: Language, zone: string): string[] {
   const t = noticeTexts(language);
   const lines: string[] = [];
   for (const { kind, mails: count } of quarantine.kinds) {
     const rows = quarantine.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
     lines.push(t(`quarantineDigest.kinds.${kind}`));
     for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
-      const { day, time } = wallTime(heldAtMs, zone);
+      const { day, time } = toWallTime(heldAtMs, zone);
       const [first = '', ...others] = recipients;
       const to = others.length > 0 ? `${first} +${others.length}` : first;
       const finding = getOverrideKind(rule);

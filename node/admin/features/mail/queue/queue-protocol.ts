@@ -60,7 +60,7 @@ export const queuedQuerySchema = z.strictObject({
   isHereOnly: z.boolean().optional(),
 });
 
-const domainActSchema = z.strictObject({
+const domainActionSchema = z.strictObject({
   act: z.enum(DOMAIN_ACTIONS),
   domain: z.string().min(1).max(255),
   text: text.optional(),
@@ -73,7 +73,7 @@ const actorSchema = z.strictObject({
   atMs: z.number(),
 });
 
-const actSchema = z.strictObject({
+const actionSchema = z.strictObject({
   act: z.enum([...QUARANTINE_ACTIONS, ...QUEUED_ACTIONS]),
   id: messageIdInput,
   text: text.optional(),
@@ -94,7 +94,7 @@ const orRefusal = <Shape extends z.ZodRawShape>(shape: Shape) => z.union([refusa
 const objectWithArray = <Value>(property: keyof Value) =>
   z.custom<Value>((value) => Array.isArray((value as Value | null)?.[property]));
 
-export const LIST_HELD = definePeerRequest(
+export const LIST_QUARANTINED = definePeerRequest(
   'held',
   z.strictObject({ question: quarantineQuerySchema }),
   orRefusal({ held: objectWithArray<QuarantineList>('rows') }),
@@ -108,7 +108,7 @@ export const LIST_QUEUED = definePeerRequest(
 
 export const ACT_ON_DOMAIN = definePeerRequest(
   'domain-act',
-  z.strictObject({ request: domainActSchema, by: actorSchema }),
+  z.strictObject({ request: domainActionSchema, by: actorSchema }),
   orRefusal({ done: z.literal(true), messages: z.custom<CommandResult>().nullish() }),
 );
 
@@ -133,6 +133,6 @@ export const GET_PREVIEW = definePeerRequest(
 
 export const ACT_ON_MESSAGE = definePeerRequest(
   'act',
-  z.strictObject({ request: actSchema, by: actorSchema }),
+  z.strictObject({ request: actionSchema, by: actorSchema }),
   orRefusal({ done: z.literal(true), outcome: z.custom<ReleaseOutcome>().optional() }),
 );

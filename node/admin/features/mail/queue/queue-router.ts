@@ -113,8 +113,11 @@ export const queueRouter = router({
   actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
     .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
-      const { silent } = await ctx.services.queue.actOnDomain(request, actorFromContext(ctx, auditReason));
-      return silent;
+      const { silent: unreachable } = await ctx.services.queue.actOnDomain(
+        request,
+        actorFromContext(ctx, auditReason),
+      );
+      return unreachable;
     }),
   stop: actOnQueued('stop'),
   remove: actOnQueued('remove'),
@@ -137,7 +140,7 @@ export const queueRouter = router({
       ),
     ),
   held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.queue.held(),
+    ctx.services.queue.listQuarantined(),
   ),
   heldEverywhere: read({
     access: 'queue',
@@ -166,7 +169,7 @@ export const queueRouter = router({
     dangerous: true,
     costly: true,
     exposes: exposure<{ holdId: string }>('preview-message', {
-      async shows({ holdId }, { preview }) {
+      async describe({ holdId }, { preview }) {
         const { sender, recipients, rule } = await preview.resolveTarget({ holdId });
         return { message: holdId, sender, recipients, ...(rule !== null && { rule }) };
       },
@@ -192,9 +195,9 @@ export const queueRouter = router({
           message: FIELD_MESSAGES.reasonMissing,
         }),
     )
-    .mutation(async ({ ctx, input: { holdId, pastRule, reason: auditReason } }) => {
+    .mutation(async ({ ctx, input: { holdId, pastRule: skipsRule, reason: auditReason } }) => {
       await ctx.services.queue.act(
-        { act: pastRule ? 'pastRule' : 'release', id: holdId },
+        { act: skipsRule ? 'pastRule' : 'release', id: holdId },
         actorFromContext(ctx, auditReason),
       );
     }),

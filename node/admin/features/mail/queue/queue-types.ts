@@ -139,6 +139,7 @@ export interface QuarantineList<Row = QuarantineRow> extends CursorPage<Row> {
   /** Counts for the whole quarantine, regardless of the filters. */
   readonly kinds: readonly {
     readonly kind: QuarantineKind;
+    /** The number of messages. */
     readonly mails: number;
     readonly oldestMs: number;
   }[];
@@ -219,7 +220,7 @@ export interface QueueService {
   explainRoute(address: string, via?: string): Promise<RouteExplanation>;
   actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActionResult>;
   /** This gateway's quarantined messages. */
-  held(): Promise<readonly QuarantineRow[]>;
+  listQuarantined(): Promise<readonly QuarantineRow[]>;
   listQuarantinedEverywhere(query: QuarantineQuery): Promise<ClusterQuarantineList>;
   outline(holdId: string): Promise<MailOutline>;
   /** Takes a full ID, and records the preview first. */

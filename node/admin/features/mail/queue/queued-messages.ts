@@ -50,7 +50,7 @@ export const toQueuedRow = (state: ListedMessage): QueuedRow => ({
   queueId: state.queueId,
   spoolId: state.spoolId,
   sender: state.sender ?? '',
-  recipients: state.recipients.map((r) => r.address),
+  recipients: state.recipients.map((recipient) => recipient.address),
   waiting: pendingRecipients(state),
   queuedAtMs: state.queuedAtMs,
   attempts: state.attempts,
@@ -62,7 +62,7 @@ export const toQueuedRow = (state: ListedMessage): QueuedRow => ({
 });
 
 /** For a message whose envelope is unknown, because only `send` can open it. */
-export const unreadRow = (queueId: string, nowMs: number): QueuedRow => ({
+export const createUnreadRow = (queueId: string, nowMs: number): QueuedRow => ({
   queueId,
   spoolId: extractSpoolId(queueId) ?? queueId,
   sender: '?',
@@ -92,7 +92,7 @@ export function createAddressMatcher(pattern: string): (address: string) => bool
 }
 
 export function buildQueuedList(
-  { described, undescribed }: QueueListing,
+  { journaled, unjournaledIds }: QueueListing,
   query: QueuedQuery,
   spooled: readonly ListedMessage[] = [],
 ): QueuedList {
@@ -102,7 +102,7 @@ export function buildQueuedList(
   const domains = new Map<string, DomainQueue>();
   const rows: QueuedRow[] = [];
   const nowMs = Date.now();
-  for (const state of withSpooled(described, spooled)) {
+  for (const state of withSpooled(journaled, spooled)) {
     if (stateFilter !== null && state.held !== (stateFilter === 'stopped')) continue;
     const waiting = pendingRecipients(state);
     const selectedDomains = waiting.map(domainOf).filter(isSelected);
@@ -126,7 +126,7 @@ export function buildQueuedList(
     ...pageAfterCursor(rows, queuedCursor, query),
     total: rows.length,
     ...topDomains([...domains.values()]),
-    fresh: undescribed.length,
+    fresh: unjournaledIds.length,
   };
 }
 

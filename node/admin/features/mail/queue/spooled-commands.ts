@@ -42,7 +42,7 @@ const orFailed = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
 export async function applyToSpooled(
   ports: SpooledCommandPorts,
   message: SpooledMessage,
-  { act, text = '' }: Command,
+  { act: action, text = '' }: Command,
   by: Actor,
 ): Promise<CommandOutcome> {
   const { layout, protect } = ports;
@@ -59,21 +59,21 @@ export async function applyToSpooled(
   const withdraw = (mode: 'delete' | 'hold') =>
     orFailed(protect.withdraw({ spoolId, act: mode, untilMs: Date.now() + WORKER_WAIT_MS }));
 
-  if (act === 'retry' || act === 'resume') {
+  if (action === 'retry' || action === 'resume') {
     if (message.held)
       return requestRelease(layout, holdId, { pastRule: null }) ? traceAction('released') : 'busy';
     return (await orFailed(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
-  if (act === 'remove') {
+  if (action === 'remove') {
     const result = message.held ? deleteQuarantineEntry(layout, holdId) : await withdraw('delete');
     if (result === 'failed') return 'not-running';
     return result ? traceAction('dropped') : 'busy';
   }
-  if (act === 'giveBack' && !message.mayBounce) return 'no-sender';
+  if (action === 'giveBack' && !message.mayBounce) return 'no-sender';
   if (message.held && isBeingReleased(layout, holdId)) return 'busy';
   const result = message.held || (await withdraw('hold'));
   if (result !== true) return result === false ? 'busy' : 'not-running';
-  if (act === 'stop') return 'done';
+  if (action === 'stop') return 'done';
 
   const requestedAtMs = Date.now();
   if (!requestRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
@@ -95,9 +95,9 @@ export async function applyToSpooledDomain(
   { domain, ...command }: DomainActionRequest,
   by: Actor,
 ): Promise<CommandResult> {
-  const { act } = command;
+  const { act: action } = command;
   const isSelected = createAddressMatcher(domain);
-  const isIrreversible = act === 'remove' || act === 'giveBack';
+  const isIrreversible = action === 'remove' || action === 'giveBack';
   const deadlineMs = performance.now() + DOMAIN_TIMEOUT_MS;
   const applyTo = async (message: SpooledMessage): Promise<CommandOutcome> => {
     if (message.recipients.length === 0) return 'unread';
@@ -105,7 +105,7 @@ export async function applyToSpooledDomain(
     return performance.now() < deadlineMs ? applyToSpooled(ports, message, command, by) : 'busy';
   };
   const selected = messages.filter((message) => {
-    const isSkipped = (act === 'retry' && message.held) || (act === 'resume' && !message.held);
+    const isSkipped = (action === 'retry' && message.held) || (action === 'resume' && !message.held);
     return !isSkipped && (message.recipients.length === 0 || pendingRecipients(message).some(isSelected));
   });
   const result: CommandResult = {};

@@ -13,7 +13,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { listQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import {
   parseSpoolFileName,
-  spooledAtMs,
+  parseSpoolIdTime,
   spoolFilePath,
   unprocessedQueueId,
 } from '#node/storage/spool/spool-id.ts';
@@ -111,11 +111,11 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
   }
 
   /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
-  async function idsAfterSettling(waits: ReadonlyMap<string, string>): Promise<string[]> {
+  async function listIdsAfterSettling(waitReasons: ReadonlyMap<string, string>): Promise<string[]> {
     const isStillSpooled = (id: string): boolean => readMtime(id) !== undefined;
     const ids = spoolIds();
     const arrived = ids.filter(
-      (id) => !waits.has(id) && Date.now() - (spooledAtMs(id) ?? 0) < JUST_ARRIVED_MS,
+      (id) => !waitReasons.has(id) && Date.now() - (parseSpoolIdTime(id) ?? 0) < JUST_ARRIVED_MS,
     );
     const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
     while (arrived.some(isStillSpooled) && performance.now() < deadlineMs) await sleep(POLL_MS);
@@ -128,11 +128,11 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     /** With a large backlog, each call reads some more envelopes, oldest first. */
     async list(): Promise<SpooledMessage[]> {
       const state = spoolIds().length > 0 ? await orNull(protect.waits({})) : { isPaused: false, waits: [] };
-      const waits = new Map(
+      const waitReasons = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );
       const mtimes = new Map<string, number>();
-      for (const id of state?.isPaused === false ? await idsAfterSettling(waits) : spoolIds()) {
+      for (const id of state?.isPaused === false ? await listIdsAfterSettling(waitReasons) : spoolIds()) {
         const mtimeMs = readMtime(id);
         if (mtimeMs !== undefined) mtimes.set(id, mtimeMs);
       }
@@ -145,7 +145,7 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
         await loadEnvelopes(unread.slice(offset, offset + BATCH_SIZE), state !== null);
       const defaultReason = state?.isPaused ? 'mail processing is paused' : 'being processed';
       return buildEntries(ids, (id) =>
-        state === null ? 'the protect process does not respond' : (waits.get(id) ?? defaultReason),
+        state === null ? 'the protect process does not respond' : (waitReasons.get(id) ?? defaultReason),
       );
     },
     /** Adds the envelope, if it can be read. */
@@ -168,7 +168,7 @@ function toSpooledMessage(
     spoolId,
     sender,
     recipients: recipients.map((address) => ({ address, state: 'waiting', answer: '' })),
-    queuedAtMs: spooledAtMs(spoolId) || Date.now(), // The id of a notification has no time.
+    queuedAtMs: parseSpoolIdTime(spoolId) || Date.now(), // The id of a notification has no time.
     attempts: 0,
     nextAtMs: Date.now(),
     held: false,

@@ -16,5 +16,5 @@ export const tlsOutRouter = router({
 
   reported: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ days: z.number().int().min(1).max(REPORTED_DAYS_MAX) }))
-    .query(({ ctx, input }) => ctx.services.tlsOut.reported(input)),
+    .query(({ ctx, input }) => ctx.services.tlsOut.listReportedResults(input)),
 });

@@ -26,17 +26,19 @@ import {
   listResultDays,
   type PolicyResults,
   readTlsResults,
-  type TlsFaultRow,
+  type TlsFailureRow,
 } from '#node/storage/queue/tls-results.ts';
 
 /**
  * `proven`: encrypted to an authenticated server. `named`: encrypted to a server with a valid certificate for a name
  * from unsigned DNS. `encrypted`: encrypted without authentication. `offered`: encrypted if the server offers TLS.
+ * `clear`: unencrypted. `closed`: mail cannot be delivered.
  */
 export type TransportSecurity = 'proven' | 'named' | 'encrypted' | 'offered' | 'clear' | 'closed';
 
 export interface HostTlsCheck {
   readonly host: string;
+  /** How mail to this host would be protected. */
   readonly safety: TransportSecurity;
   /** The domain's authentication mechanism; empty if it has none. */
   readonly by: 'dane' | 'mta-sts' | '';
@@ -107,7 +109,7 @@ export interface ReportedTlsResults extends Omit<DomainTlsResults, 'policies'> {
   readonly isUnproven: boolean;
 }
 
-const DAY_S = 86_400;
+const SECONDS_PER_DAY = 86_400;
 const SECURITY_ORDER: readonly TransportSecurity[] = [
   'proven',
   'named',
@@ -144,16 +146,20 @@ async function checkRoute(domain: string, deps: RouteDeps): Promise<DomainTlsChe
     () => [],
   );
   const hosts = domainTls.hosts.map(({ host, requirement }) => describeHost(host, requirement, spec.tls));
-  const usableHosts = hosts.filter(({ safety }) => safety !== 'closed');
+  const usableHosts = hosts.filter(({ safety: security }) => security !== 'closed');
   const hostProblem = usableHosts.length > 0 ? '' : (hosts[0]?.problem ?? 'it accepts no mail');
   return {
     domain,
     route: null,
-    mtaSts: policy && { mode: policy.mode, mx: policy.mx, days: Math.round(policy.maxAgeS / DAY_S) },
+    mtaSts: policy && {
+      mode: policy.mode,
+      mx: policy.mx,
+      days: Math.round(policy.maxAgeS / SECONDS_PER_DAY),
+    },
     reports: parseReportUris(reports).map(formatUri),
     hosts,
     isSigned: secureDnsFromSettings(settings) === null ? null : !(mx instanceof Error) && mx.isSecure,
-    safety: weakestSecurity(usableHosts.map(({ safety }) => safety)),
+    safety: weakestSecurity(usableHosts.map(({ safety: security }) => security)),
     problem: mx instanceof Error ? mx.message : hostProblem,
     method: await checkTlsMethod(domainTls),
   };
@@ -192,7 +198,7 @@ function describeHost(
 }
 
 const weakestSecurity = (levels: readonly TransportSecurity[]): TransportSecurity =>
-  SECURITY_ORDER.findLast((safety) => levels.includes(safety)) ?? 'closed';
+  SECURITY_ORDER.findLast((security) => levels.includes(security)) ?? 'closed';
 
 const DOMAINS_MAX = 5_000; // Enough for a large company's partners; half a megabyte.
 const FAULTS_MAX = 10;
@@ -209,7 +215,7 @@ export function createTlsOutService(deps: RouteDeps) {
       return checkRoute(domain, deps);
     },
     /** Based on the TLS reports that passed through this gateway. */
-    async reported({ days }: { days: number }): Promise<readonly ReportedTlsResults[]> {
+    async listReportedResults({ days }: { days: number }): Promise<readonly ReportedTlsResults[]> {
       const reports = listTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const byDomain = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
@@ -252,7 +258,7 @@ const sum = (rows: readonly { succeeded: number; failed: number }[], field: 'suc
 
 type PolicyCounts = Pick<PolicyResults, 'succeeded' | 'failed'> & {
   readonly type: string;
-  readonly faults: readonly Omit<TlsFaultRow, 'address'>[];
+  readonly faults: readonly Omit<TlsFailureRow, 'address'>[];
 };
 
 function sumResults(domain: string, results: readonly PolicyCounts[]): DomainTlsResults {

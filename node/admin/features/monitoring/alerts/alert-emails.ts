@@ -24,7 +24,7 @@ const ALERT_EMAIL = definePeerRequest(
 
 export interface EmailDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'models'> {
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   readonly nowMs: () => number;
 }
 
@@ -35,7 +35,7 @@ export async function sendAlertEmail(deps: EmailDeps, email: InternalNotice): Pr
   // Sequentially, so that only one gateway sends it.
   for (const { response: node } of await deps.gateways.queryAll(async (liveNode) => liveNode)) {
     const response =
-      node === null ? null : await sendRequest(deps.others, node, ALERT_EMAIL, { mail: email });
+      node === null ? null : await sendRequest(deps.peerProxy, node, ALERT_EMAIL, { mail: email });
     if (response?.isQueued) return;
   }
   throw new Error(`${outage}, and no other gateway can send the email`);

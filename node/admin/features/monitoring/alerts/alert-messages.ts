@@ -24,7 +24,7 @@ export interface AlertMessage {
   /** ISO 8601. */
   readonly since: string;
   readonly ended: string | null;
-  /** The problem alone. */
+  /** The problem, without its remedy. */
   readonly summary: string;
   /** The problem and its remedy. */
   readonly sentence: string;
@@ -32,7 +32,7 @@ export interface AlertMessage {
 }
 
 /** Where links in emails lead. */
-export function pageUrl(settings: Settings): string {
+export function getAdminUiUrl(settings: Settings): string {
   const { alarms, hostname, web } = settings;
   const isSecure = usesTls(settings, dataLayout(settings.data), 'web');
   const host = ['0.0.0.0', '::'].includes(web.address) || isSecure ? hostname : bracketHost(web.address);
@@ -68,7 +68,7 @@ export function toAlertMessage(
       SUMMARY_CHARS_MAX,
     ),
     sentence: sanitize(alert.sentence, SENTENCE_CHARS_MAX),
-    link: pageUrl(settings) + alert.page,
+    link: getAdminUiUrl(settings) + alert.page,
   };
 }
 
@@ -110,6 +110,6 @@ export function formatAlertBody(messages: readonly AlertMessage[], settings: Set
     const text = ended === null ? sentence : `${summary}.`;
     return [`${severityLabel(message)}: ${text}`, `Alert ${code} on ${gateway}, ${time}`, link, ''];
   });
-  const isLocal = /^https?:..(127\.|localhost\b|\[::1\])/.test(pageUrl(settings));
+  const isLocal = /^https?:..(127\.|localhost\b|\[::1\])/.test(getAdminUiUrl(settings));
   return isLocal ? [...lines, LOCAL_LINK_NOTE] : lines;
 }

@@ -27,9 +27,9 @@ import {
   type AlertRecord,
   alertKey,
   createAlertState,
-  dueNotices,
   expireHistory,
   forgetRemovedChannels,
+  listDueNotices,
   markNotified,
   markPending,
   recordsSchema,
@@ -84,12 +84,12 @@ export function createAlertMonitor(deps: MonitorDeps) {
   return {
     async update(alerts: readonly Alert[]): Promise<void> {
       for (const { alarm: alert, endedAtMs } of updateAlertState(state, alerts, nowMs(), settings.alarms)) {
-        const facts = { alarm: alert.code, severity: alert.severity };
-        if (endedAtMs === null) log.warn(facts, 'alert raised');
-        else log.info(facts, 'alert resolved');
+        const logFields = { alarm: alert.code, severity: alert.severity };
+        if (endedAtMs === null) log.warn(logFields, 'alert raised');
+        else log.info(logFields, 'alert resolved');
       }
       const channels = models.alertChannels.all();
-      const due = channels.map((channel) => dueNotices(state, channel, nowMs(), settings.alarms));
+      const due = channels.map((channel) => listDueNotices(state, channel, nowMs(), settings.alarms));
       const isClusterWide = ({ event, record }: AlertNotice): boolean =>
         record.alarm.of === 'cluster' && event !== 'ended';
       // Null if the leader is unknown. Every gateway then sends critical alerts: twice is better than never.
@@ -147,7 +147,10 @@ function createHealthTracker(deps: MonitorDeps) {
     recordAttempt(channel: AlertChannel, problem: string | null): void {
       const { sentAtMs, failure } = lastResult(channel);
       const lastMs = nowMs();
-      if (problem === null) return void lastResults.set(channel, { sentAtMs: lastMs, failure: null });
+      if (problem === null) {
+        lastResults.set(channel, { sentAtMs: lastMs, failure: null });
+        return;
+      }
       lastResults.set(channel, {
         sentAtMs,
         failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem },

@@ -18,7 +18,7 @@ import { type AlertMessage, formatAlertBody, formatSubject } from './alert-messa
 
 const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 };
 const BASE64_SECRET_PREFIX = 'whsec_';
-const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
+const SYSLOG_SEVERITIES = { red: 2, amber: 4, notice: 5 } as const; // Critical, warning, notice.
 
 export interface SenderDeps extends EmailDeps, Pick<ServiceDeps, 'keys'> {
   readonly fetch: Pick<FetchPort, 'post'>;
@@ -118,7 +118,7 @@ async function sendToSyslog(
   try {
     await connection.send(
       messages.map((message) => ({
-        severity: SYSLOG_SEVERITIES[['ended', 'test'].includes(message.event) ? 'calm' : message.severity],
+        severity: SYSLOG_SEVERITIES[['ended', 'test'].includes(message.event) ? 'notice' : message.severity],
         atMs: nowMs(),
         kind: 'alarm',
         text: JSON.stringify(message),

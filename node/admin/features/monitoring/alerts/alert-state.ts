@@ -133,7 +133,7 @@ export function expireHistory(state: AlertState, nowMs: number, beforeMs: number
 }
 
 /** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
-export function dueNotices(
+export function listDueNotices(
   state: AlertState,
   { name, least: minSeverity }: Pick<AlertChannel, 'name' | 'least'>,
   nowMs: number,

@@ -17,14 +17,13 @@ const changeChannel = change({
   scope: 'gateway',
   discloses: 'nothing',
   exposes: exposure<{ name: string; kind?: string; target?: string; least?: string }>('change-system', {
-    when: async ({ name }, { alarms: alerts }) =>
-      (await alerts.channels()).some((channel) => channel.name === name),
+    when: async ({ name }, { alerts }) => (await alerts.channels()).some((channel) => channel.name === name),
     // The path of a webhook is a secret.
-    shows: ({ name, kind, target, least }) => ({
+    describe: ({ name, kind, target, least: minimumSeverity }) => ({
       channel: name,
       kind,
       target: kind === 'webhook' ? URL.parse(target ?? '')?.host : target,
-      minimumSeverity: least,
+      minimumSeverity,
     }),
     mustRepeat: true,
   }),
@@ -32,11 +31,11 @@ const changeChannel = change({
 
 export const alertsRouter = router({
   channels: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alarms.channels(),
+    ctx.services.alerts.channels(),
   ),
 
   pageUrl: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alarms.pageUrl(),
+    ctx.services.alerts.pageUrl(),
   ),
 
   setChannel: changeChannel
@@ -50,22 +49,23 @@ export const alertsRouter = router({
           .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()
           .optional(),
+        /** The minimum severity that the channel receives. */
         least: z.enum(['amber', 'red']).default('amber'),
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((services) => services.alarms.setChannel)),
+    .mutation(forwardTo((services) => services.alerts.setChannel)),
 
   removeChannel: changeChannel
     .input(z.strictObject({ name, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.alarms.removeChannel)),
+    .mutation(forwardTo((services) => services.alerts.removeChannel)),
 
   // Records nothing, but is a mutation because it sends a notification.
   test: change({ access: 'system', scope: 'gateway', discloses: 'nothing', costly: true })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.services.alarms.test(input)),
+    .mutation(({ ctx, input }) => ctx.services.alerts.test(input)),
 
   history: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alarms.history(),
+    ctx.services.alerts.history(),
   ),
 });

@@ -16,8 +16,8 @@ import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
-import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
-import { pageUrl } from './alert-messages.ts';
+import { readSyslogProblem } from '#node/platform/syslog/forward-log.ts';
+import { getAdminUiUrl } from './alert-messages.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
 import { openWebhook, type Webhook } from './alert-senders.ts';
 import type { AlertRecord } from './alert-state.ts';
@@ -60,7 +60,7 @@ export function createAlertsService(deps: AlertsDeps) {
         return { name, kind, target, least, ...health };
       }),
     /** The address of the admin UI that links in alerts lead to. */
-    pageUrl: async (): Promise<{ readonly url: string }> => ({ url: pageUrl(deps.settings) }),
+    pageUrl: async (): Promise<{ readonly url: string }> => ({ url: getAdminUiUrl(deps.settings) }),
     /** Adds the channel, or updates the one with this name. */
     async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;
@@ -153,7 +153,7 @@ export function channelAlerts({ models, layout, alertMonitor }: AlertsDeps): Ale
       const problem = alertMonitor.health(channel).failure?.problem;
       return problem === undefined ? [] : [createAlert('amber', 'alarm-channel-failing', { name, problem })];
     });
-    const problem = syslogProblem(layout);
+    const problem = readSyslogProblem(layout);
     return problem === null ? alerts : [...alerts, createAlert('amber', 'syslog-away', { problem })];
   };
 }

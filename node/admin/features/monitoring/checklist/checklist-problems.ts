@@ -6,7 +6,7 @@ import { isListenerChecked } from '#domain/mail/dkim/mail-checks.ts';
 import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { getBackupStatus } from '#node/admin/features/system/backup/backup-status.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
-import { gatewayApprovers, hasOwnCredentials } from '#node/admin/server/api/operator-rights.ts';
+import { hasOwnCredentials, listGatewayApprovers } from '#node/admin/server/api/operator-rights.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
@@ -78,16 +78,18 @@ export function checklistProblems(
     ) ?? problemWith(unreachable, 'unreachable');
   const domains = [...models.users.domains()].map(({ domain }) => domain);
   const unsigned = domains.filter((domain) => !models.dkim.getSigningKeys(domain));
-  const backupsWhere = (matches: (status: ReturnType<typeof getBackupStatus>) => boolean): string[] =>
+  const filterGatewaysByBackup = (
+    matches: (status: ReturnType<typeof getBackupStatus>) => boolean,
+  ): string[] =>
     names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
-  const failed = backupsWhere((status) => status.failed !== null);
+  const failed = filterGatewaysByBackup((status) => status.failed !== null);
   // A backup to an earlier target says nothing about the current one.
-  const redirectedAt = models.backups.planned?.redirectedAt ?? 0;
-  const notBackedUp = backupsWhere(
-    ({ lastTested, isOld }) => !lastTested || lastTested.begunAt < redirectedAt || isOld,
+  const redirectedAt = models.backups.planned?.destinationChangedAt ?? 0;
+  const notBackedUp = filterGatewaysByBackup(
+    ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < redirectedAt || isStale,
   );
   const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
-  const administrators = gatewayApprovers(models).filter(
+  const administrators = listGatewayApprovers(models).filter(
     (operator) => operator.roles.includes('administrator') && hasOwnCredentials(models, operator),
   );
   const hasDeadLinks = checklistFacts.findings.some(({ code }) => DEAD_LINK_CODES.includes(code));

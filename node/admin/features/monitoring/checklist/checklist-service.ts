@@ -34,7 +34,7 @@ export interface ChecklistRow {
 
 export interface ChecklistDeps extends ServiceDeps {
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
   readonly alertMonitor: Pick<AlertMonitor, 'health'>;
   servers(): Promise<ServerList>;
   latestDrill(): Promise<DrillReport | null>;

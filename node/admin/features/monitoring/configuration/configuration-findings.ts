@@ -18,7 +18,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
-import { rowFinder } from '#node/mail/routing/mailer-table.ts';
+import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
@@ -111,7 +111,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
   return {
     isDemo: settings.tryOut,
     organisation,
-    domains: domains.map((domain) => senderDomain(deps, domain)),
+    domains: domains.map((domain) => describeSenderDomain(deps, domain)),
     webmailServers: countWebmailServers(models, planned.settings),
     webmailUrl,
     hasSmsProvider: planned.hasSmsProvider ?? Boolean(models.sms.configuration.settings.provider),
@@ -119,16 +119,16 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
     hasVisitorPages: mailboxes.length > 0 || uploadLinks,
     demoData: [
       ...models.goLive.sampleDomains.filter((domain) => domains.includes(domain)),
-      ...(planned.removesDemoData ? [] : samplePartners(models)),
+      ...(planned.removesDemoData ? [] : listSampleRecipients(models)),
     ],
     unroutedDomains: unroutedDomains(models, settings, domains),
-    serverProblem: (site, host) => findServerProblem({ models, settings }, site, host),
+    findServerProblem: (site, host) => findServerProblem({ models, settings }, site, host),
   };
 }
 
 /** Where no domain has a route to another host, the default route is how mail gets inside. */
 function unroutedDomains(models: ReadModels, { send }: Settings, domains: readonly string[]): string[] {
-  const findRow = rowFinder(send.routes);
+  const findRow = createRowFinder(send.routes);
   const defaultHost = send.routes.find(({ domain, name }) => domain === '*' && name === undefined)?.host;
   const rows = domains
     .filter((domain) => models.cloudServers.findMailboxServer(`postmaster@${domain}`) === null)
@@ -156,7 +156,7 @@ function countWebmailServers({ webmail }: ReadModels, planned: Settings | undefi
   return otherServers.length + (runsBuiltIn ? 1 : 0);
 }
 
-function senderDomain({ models, nowMs }: Deps, domain: string): SenderDomain {
+function describeSenderDomain({ models, nowMs }: Deps, domain: string): SenderDomain {
   const { webmailUrl, portalUrl } = getDomainTemplate(models, domain);
   const address = `postmaster@${domain}`;
   const issuer = findIssuerForAddress(models.externalIssuing.issuers, address);
@@ -168,7 +168,7 @@ function senderDomain({ models, nowMs }: Deps, domain: string): SenderDomain {
 }
 
 /** A sample key that an operator has assigned to another address is in use, and a distrusted one has no effect. */
-function samplePartners({ certificates, partnerKeys, keyAssignments }: ReadModels): string[] {
+function listSampleRecipients({ certificates, partnerKeys, keyAssignments }: ReadModels): string[] {
   const isSample = (importedBy: string, key: string): boolean =>
     importedBy === 'system' && keyAssignments.listTargets(key).length === 0;
   const hasCertificate = certificates

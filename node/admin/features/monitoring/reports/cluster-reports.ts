@@ -23,7 +23,7 @@ const STARTUP_GRACE_MS = HOUR_MS;
 export interface ReportDeps extends Pick<ServiceDeps, 'settings' | 'models' | 'nowMs'> {
   readonly ledger: Pick<ServiceDeps['ledger'], 'read' | 'readStream'>;
   readonly gateways: Pick<OtherGateways, 'queryAll' | 'self'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
   readonly localReports: LocalReports;
 }
 
@@ -106,13 +106,13 @@ export async function buildProtectionSummary(deps: ReportDeps, range: FlowRange)
 async function collectReports<Query extends object>(
   deps: ReportDeps,
   request: PeerRequest<Query, LocalReport>,
-  ownPart: (query: Query) => Promise<LocalReport>,
+  loadLocalReport: (query: Query) => Promise<LocalReport>,
   query: Query,
   period: Period,
 ) {
   const { gateways, others, settings } = deps;
   const [localReport, responses, history] = await Promise.all([
-    ownPart(query),
+    loadLocalReport(query),
     gateways.queryAll((node) => sendRequest(others, node, request, query, PEER_ACTION_TIMEOUT_MS)),
     loadMembershipHistory(deps),
   ]);

@@ -57,7 +57,7 @@ export function createLocalReports(
 ): LocalReports {
   async function loadRows({ month, by, organisation }: MonthQuery) {
     const rows = new Map<string, Row>();
-    await tally.month(month, ([direction, internal, external], delta) => {
+    await tally.scanMonth(month, ([direction, internal, external], delta) => {
       if (organisation !== null && findOrganisation(`x@${internal}`) !== organisation) return;
       addRow(rows, direction, by === 'internal' ? internal : external, delta);
     });
@@ -69,7 +69,7 @@ export function createLocalReports(
   async function loadSteps({ firstHour, stepHours, steps: length }: StepsQuery) {
     const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
     const domains = emptyCounts();
-    await tally.hours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
+    await tally.scanHours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
       const step = steps[Math.floor((hour - firstHour) / stepHours)]!;
       addCounts(kind === 'unencrypted' ? domains : step[kind], delta);
     });

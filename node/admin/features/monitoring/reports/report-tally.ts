@@ -18,7 +18,7 @@ import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messa
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { isSharedNoticeId, parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import {
@@ -72,7 +72,7 @@ interface TallyOptions {
 
 const toSortableKey = (value: number): string => String(Math.max(0, Math.floor(value))).padStart(15, '0');
 const messageKey = (spoolId: string): string =>
-  `message!${toSortableKey(spooledAtMs(spoolId) ?? 0)}!${spoolId}`;
+  `message!${toSortableKey(parseSpoolIdTime(spoolId) ?? 0)}!${spoolId}`;
 
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
@@ -115,7 +115,9 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     for (const [i, [key, change]] of [...changes.byKey].entries())
       writes.push([key, addCounts(addCounts(emptyCounts(), current[i]), change)]);
     writes.push(['progress', progress]);
-    await writes.reduce((batch, [key, value]) => batch.put(key, value), store.batch()).write();
+    const batch = store.batch();
+    for (const [key, value] of writes) batch.put(key, value);
+    await batch.write();
   }
 
   /** Reads the journals in step and in small pieces, which leaves the event loop free for requests. */
@@ -145,7 +147,8 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
 
   async function prune(store: Store, { nowMs, beforeMs, waiting }: TraceExpiry): Promise<void> {
     const prunedUntilMs = Math.max(beforeMs, nowMs - MESSAGE_DAYS_MAX * DAY_MS);
-    for (let gt = 'message!'; !isClosing; ) {
+    let gt = 'message!';
+    while (!isClosing) {
       const rows = await store
         .iterator({ gt, lt: `message!${toSortableKey(prunedUntilMs)}`, limit: READ_BATCH_SIZE })
         .all();
@@ -159,7 +162,8 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       });
       if (settled[0]) {
         await store.put('progress', { ...(await readProgress(store)), prunedUntilMs });
-        await recordDeletion(store, Number(settled[0][0].split('!')[1]));
+        const [oldestKey] = settled[0];
+        await recordDeletion(store, Number(oldestKey.split('!')[1]));
       }
       await store.batch(settled.map(([key]) => ({ type: 'del', key })));
       gt = rows.at(-1)![0];
@@ -198,7 +202,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
   );
 
   return {
-    month(month: string, visit: (row: [ReportDirection, string, string], counts: Counts) => void) {
+    scanMonth(month: string, visit: (row: [ReportDirection, string, string], counts: Counts) => void) {
       const prefix = `month!${month}!`;
       return database.use((store) =>
         scan(store, prefix, `month!${month}~`, (key, counts) =>
@@ -207,7 +211,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       );
     },
     /** `untilHour` is exclusive. */
-    hours(
+    scanHours(
       firstHour: number,
       untilHour: number,
       visit: (hour: number, kind: ReportDirection | 'unencrypted', counts: Counts) => void,

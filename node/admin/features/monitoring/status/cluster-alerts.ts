@@ -38,13 +38,18 @@ export function conditionAlert({ condition, members }: ClusterSummary, reason: s
   if (!isAlert(condition)) return null;
   const down = members.filter(({ alive }) => alive === false);
   const lacksMajority = NO_MAJORITY_CONDITIONS.includes(condition);
-  // The member to start first.
-  const needed = lacksMajority ? down.filter(isVoting) : down;
-  const first = needed.find(({ role }) => role !== 'witness') ?? needed[0];
-  const params = { names: joinNames(down), first: first?.name ?? '', dead: joinNames(down, ','), reason };
-  if (lacksMajority && first?.role === 'witness')
+  // Name the member that the operator should start first; gateways come before witnesses.
+  const candidates = lacksMajority ? down.filter(isVoting) : down;
+  const firstToStart = candidates.find(({ role }) => role !== 'witness') ?? candidates[0];
+  const params = {
+    names: joinNames(down),
+    first: firstToStart?.name ?? '',
+    dead: joinNames(down, ','),
+    reason,
+  };
+  if (lacksMajority && firstToStart?.role === 'witness')
     return createAlert(SEVERITY[condition], condition, { ...params, context: 'witness' });
-  if (!lacksMajority || first) return createAlert(SEVERITY[condition], condition, params);
+  if (!lacksMajority || firstToStart) return createAlert(SEVERITY[condition], condition, params);
   const voters = members.filter(isVoting);
   if (condition === 'no-majority' && voters.length === 1 && voters[0]?.isSelf)
     return createAlert('red', condition, { ...params, dead: params.dead || 'none', context: 'alone' });
@@ -77,10 +82,7 @@ function takeoverAlerts({ condition, members }: ClusterSummary, copies: ShadowCo
     const count = heldFor.find((entry) => entry.node === node)?.messages ?? 0;
     if (alive !== false || count === 0) continue;
     const atMs = takeover?.node === node ? takeover.atMs : null;
-    const dueParams = atMs !== null && {
-      context: 'due',
-      time: formatTime(atMs),
-    };
+    const dueParams = atMs === null ? undefined : { context: 'due', time: formatTime(atMs) };
     alerts.push(createAlert(dueParams ? 'amber' : 'red', 'mails-stranded', { name, count, ...dueParams }));
   }
   return alerts;

@@ -29,7 +29,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   };
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
-      raise(getMailFlowRole(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
+      raise(getMailFlowRole(name) === 'auxiliary' ? 'amber' : 'red', 'process-down', { name, detail });
     } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
   if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });

@@ -3,9 +3,9 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
-import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
-import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -23,7 +23,7 @@ import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connecti
 import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { findInvalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
-import { currentlyIgnored } from '#node/platform/config/ignored-entries.ts';
+import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -77,7 +77,7 @@ export function statusService(
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...currentlyIgnored(settings), ...findUnboundListeners(deps), ...invalidFiles()],
+        ignoredSettings: [...listIgnoredSettings(settings), ...findUnboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
         log: hasLedger ? await readLogStatus() : null,
@@ -100,16 +100,18 @@ export function statusService(
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         ending: summarizeExpiring(expiries(), Date.now()),
         firstEndsMs: firstExpiries(),
-        backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
+        backupAtMs: deps.models.backups.findLastTested(settings.node)?.begunAt ?? null,
         hasMailDomain: [...deps.models.users.domains()].length > 0,
         cloudDoubt: readLastUnverified(layout, Date.now()),
         webmail: readWebmailHealth(layout, queue),
         approvalsWaiting: countPendingApprovals(deps.models.approvals),
         seats: deps.models.users.seats(),
-        directories: directoryProblems(deps.models.directories.all(), Date.now()),
+        directories: findDirectoryProblems(deps.models.directories.all(), Date.now()),
         authorities: listCaWarnings(deps.models.authorities, Date.now()),
         copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
-        limits: limitRows(deps.models.connectionPolicy.limits, settings).filter(({ from }) => from === 'log'),
+        limits: buildLimitRows(deps.models.connectionPolicy.limits, settings).filter(
+          ({ from }) => from === 'log',
+        ),
         listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
           name,
           address,
@@ -201,8 +203,8 @@ function countFiles(folder: string, suffix: string): number {
 /** Counts only requests whose action still requires approval. */
 const countPendingApprovals = (approvals: ReadModels['approvals']): number =>
   approvals
-    .open(Date.now())
-    .filter(({ status, facts }) => status === 'asked' && approvals.isRequiredFor(facts.act)).length;
+    .listOpen(Date.now())
+    .filter(({ status, details }) => status === 'asked' && approvals.isRequiredFor(details.act)).length;
 
 /**
  * Finds listeners bound to an unknown organisation, whose mail is not signed. Only the event log knows which

@@ -3,7 +3,7 @@
 import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
-import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import type { DirectoryProblem } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
@@ -80,7 +80,7 @@ export interface GatewayStatus {
   /** Number of users with a seat, and the warning threshold. */
   readonly seats: Seats;
   /** Directories that need attention. */
-  readonly directories: readonly DirectoryConcern[];
+  readonly directories: readonly DirectoryProblem[];
   /** Our own CAs that need attention. */
   readonly authorities: readonly CaWarning[];
   /** Replication of accepted messages to other gateways; null outside a cluster. */

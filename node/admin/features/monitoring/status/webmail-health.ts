@@ -44,6 +44,7 @@ export function webmailAlerts(health: WebmailHealth, nowMs: number): Alert[] {
   // One working server is enough to deliver and read messages.
   const severity = servers.some(({ problem }) => problem === null) ? 'amber' : 'red';
   const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): Alert[] => {
+    // The server's certificate is not the paired one, or the server does not recognise this gateway.
     if (problem?.kind === 'another' || problem?.kind === 'unknown')
       return [createAlert(severity, 'webmail-strange', { name })];
     if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];

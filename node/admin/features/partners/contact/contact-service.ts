@@ -51,7 +51,7 @@ export interface UploadLinkRow {
   readonly expiresAtMs: number;
 }
 
-interface NewLink {
+interface CreateLinkRequest {
   readonly owner: string;
   readonly issuedTo: string;
   readonly days?: number | undefined;
@@ -101,7 +101,7 @@ export function contactService(deps: ServiceDeps) {
       return paginate(rows.reverse(), request);
     },
     async createLink(
-      request: NewLink,
+      request: CreateLinkRequest,
       actor: Actor,
     ): Promise<{ id: string; url: string; expiresAtMs: number }> {
       const owner = parseInternalAddress(request.owner);

@@ -47,7 +47,7 @@ export const pdfRouter = router({
     dangerous: true,
     exposes: exposure<z.infer<typeof pairSchema>>('access-external-account', {
       notifies: ({ sender, recipient }) => [
-        { to: sender === '*' ? recipient : sender, what: 'passwordShown', facts: { recipient } },
+        { to: sender === '*' ? recipient : sender, kind: 'passwordShown', params: { recipient } },
       ],
     }),
     costly: true,

@@ -101,7 +101,7 @@ export function pdfService(deps: ServiceDeps) {
   });
   const requirePair = async (addresses: PairAddresses): Promise<PairAddresses> => {
     const { sender, recipient } = normalisePair(addresses);
-    if (pdf.pair(sender, recipient).version > 0) return { sender, recipient };
+    if (pdf.getPair(sender, recipient).version > 0) return { sender, recipient };
     // A password that was made offline is unknown here until the merge.
     const { obstacle, reason } = await deps.ledger.status();
     if (obstacle === 'no-quorum') throw toRefusal(new LogError(obstacle, reason));
@@ -149,7 +149,13 @@ export function pdfService(deps: ServiceDeps) {
     /** Sends the password to the sender again. */
     async resendNotice(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
-      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), { type: 'AskPdfNotice' }, actor);
+      await perform(
+        deps,
+        pdfPairDecider,
+        pdfPairStream(sender, recipient),
+        { type: 'RequestPdfNotice' },
+        actor,
+      );
     },
     async unlock(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
@@ -207,12 +213,12 @@ function parseTemplateDomain({ models }: ServiceDeps, text: string): string {
 /** Includes pairs that have only an invitation so far. */
 function listPairs({ models }: ServiceDeps): PdfPair[] {
   const invited = [...models.pdf.openInvitations()].filter(
-    ({ sender, recipient }) => models.pdf.pair(sender, recipient).passwords.length === 0,
+    ({ sender, recipient }) => models.pdf.getPair(sender, recipient).passwords.length === 0,
   );
   return [
     ...models.pdf.pairs(),
     ...invited.map(({ sender, recipient }) => ({
-      ...pdfPairDecider.zero,
+      ...pdfPairDecider.initialState,
       sender: addressKey(sender),
       recipient: addressKey(recipient),
     })),
@@ -224,8 +230,8 @@ function toRow(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
   const { sender, recipient, passwords } = pair;
   const nowMs = deps.nowMs();
   const newest = passwords.at(-1);
-  const access = pdf.access(sender, recipient);
-  const invitation = pdf.invitation(sender, recipient);
+  const access = pdf.getAccess(sender, recipient);
+  const invitation = pdf.getInvitation(sender, recipient);
   const invitedUntilMs = invitation.status === 'open' ? invitation.expiresAt : null;
   const isExpired = newest !== undefined && newest.until === null;
   const stateWithoutInvitation = isExpired ? 'expired' : 'none';

@@ -19,14 +19,16 @@ interface NumberRow {
   readonly number: string;
 }
 
-/** -1 for a missing column. An address book has several address columns, such as the postal one. */
+/** Returns -1 for a missing column. Several headings can match "address", including the postal one. */
 function findColumns(titles: readonly string[], rows: readonly TableRow[]) {
   const findMatchingColumns = (pattern: RegExp): number[] =>
     titles.flatMap((cell, i) => (pattern.test(cell.trim()) ? [i] : []));
-  const addresses = findMatchingColumns(ADDRESS_HEADING);
+  const addressColumns = findMatchingColumns(ADDRESS_HEADING);
   return {
     addressColumn:
-      addresses.find((i) => rows.some(({ cells }) => cells[i]?.includes('@'))) ?? addresses[0] ?? -1,
+      addressColumns.find((i) => rows.some(({ cells }) => cells[i]?.includes('@'))) ??
+      addressColumns[0] ??
+      -1,
     numberColumn: NUMBER_HEADINGS.flatMap(findMatchingColumns)[0] ?? -1,
   };
 }
@@ -42,13 +44,9 @@ export function parseNumberTable(bytes: Uint8Array): NumberRow[] {
     ...findColumns(cells, tableRows),
   }));
   const hasTwoColumns = firstDataRow === 0 && tableRows[0]?.cells.length === 2;
-  const { start, addressColumn, numberColumn } = headings.findLast(
-    (heading) => heading.addressColumn >= 0 && heading.numberColumn >= 0,
-  ) ?? {
-    start: 0,
-    addressColumn: 0,
-    numberColumn: hasTwoColumns ? 1 : -1,
-  };
+  const headerlessColumns = { start: 0, addressColumn: 0, numberColumn: hasTwoColumns ? 1 : -1 };
+  const header = headings.findLast((heading) => heading.addressColumn >= 0 && heading.numberColumn >= 0);
+  const { start, addressColumn, numberColumn } = header ?? headerlessColumns;
   if (numberColumn < 0) throw new AdminRefusal('malformed', 'sms.tableHeading');
   const rows = tableRows
     .slice(start)

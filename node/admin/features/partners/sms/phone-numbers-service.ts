@@ -60,7 +60,7 @@ interface Deps extends ServiceDeps {
   readonly directory: UserDirectory;
 }
 
-type Entry = { readonly address: string; readonly number: string };
+type PhoneNumberEntry = { readonly address: string; readonly number: string };
 
 export function phoneNumbersService(deps: Deps) {
   return {
@@ -77,7 +77,7 @@ export function phoneNumbersService(deps: Deps) {
       const { rows, total } = paginate(entries, request);
       return { rows: await Promise.all(rows.map((row) => toRow(deps, row.address, row.record))), total };
     },
-    async set(entry: Entry, actor: Actor): Promise<Entry> {
+    async set(entry: PhoneNumberEntry, actor: Actor): Promise<PhoneNumberEntry> {
       const valid = validateEntry(deps, entry);
       await storeNumber(deps, valid, actor);
       return valid;
@@ -118,14 +118,14 @@ async function findRowsByAddress(deps: Deps, address: string): Promise<PhoneNumb
   return [{ address, number: source.number, source: 'directory', sender: null, sinceMs: null }];
 }
 
-function validateEntry({ models }: Deps, entry: Entry): Entry {
+function validateEntry({ models }: Deps, entry: PhoneNumberEntry): PhoneNumberEntry {
   const address = addressKey(parseAddressInput(entry.address));
   if (models.users.findDomain(address) !== null)
     throw new AdminRefusal('not-allowed', 'sms.externalUsersOnly');
   return { address, number: parseAllowedNumber(entry.number, models.sms.configuration.settings) };
 }
 
-async function storeNumber(deps: Deps, { address, number }: Entry, actor: Actor): Promise<void> {
+async function storeNumber(deps: Deps, { address, number }: PhoneNumberEntry, actor: Actor): Promise<void> {
   const secret = await deps.keys.sealPhoneNumber({ address, number }).catch(throwRefusal);
   const command = { type: 'SetPhoneNumber', secret, country: countryCodeOf(number), givenBy: null } as const;
   await perform(deps, phoneRecordDecider, phoneNumberStream(address), command, actor);

@@ -12,7 +12,7 @@ const address = line(320).min(3);
 const number = line(60).min(1);
 
 /** Whoever controls a number or the provider receives sign-in codes. */
-const changeNumber = change({
+const numberChangeProcedure = change({
   access: 'partners',
   scope: 'gateway',
   discloses: 'nothing',
@@ -21,15 +21,15 @@ const changeNumber = change({
     'access-external-account',
     {
       when: ({ dryRun }) => !dryRun,
-      // Numbers are stored only encrypted, and the request is not.
-      shows: ({ base64, ...entry }) => ({
+      // The approval request is stored unencrypted, so it shows only the last four digits.
+      describe: ({ base64, ...entry }) => ({
         numbers: (base64 === undefined ? [entry] : parseNumberTable(Buffer.from(base64, 'base64'))).map(
           ({ address, number }) =>
             `${address} ${number ? `…${number.replace(/\D/g, '').slice(-4)}` : '(none)'}`,
         ),
       }),
       mustRepeat: true,
-      notifies: ({ address }) => (address ? [{ to: address, what: 'numberChanged' }] : []),
+      notifies: ({ address }) => (address ? [{ to: address, kind: 'numberChanged' }] : []),
     },
   ),
 });
@@ -67,16 +67,16 @@ export const smsRouter = router({
     .input(z.strictObject({ ...pageInput('address', 'sinceMs'), address: address.optional() }))
     .query(({ ctx, input }) => ctx.services.phoneNumbers.list(input)),
 
-  setNumber: changeNumber
+  setNumber: numberChangeProcedure
     .input(z.strictObject({ address, number, reason }))
     .mutation(forwardTo((services) => services.phoneNumbers.set)),
 
-  removeNumber: changeNumber
+  removeNumber: numberChangeProcedure
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.phoneNumbers.remove)),
 
   /** `base64` is a CSV file. Stored numbers are kept. */
-  importNumbers: changeNumber
+  importNumbers: numberChangeProcedure
     .input(
       z.strictObject({
         base64: base64Input(SMALL_FILE_BYTES_MAX),

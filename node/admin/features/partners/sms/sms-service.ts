@@ -51,8 +51,10 @@ export function smsService(deps: Deps) {
       { settings, secret: newSecret }: { settings: SmsSettings; secret?: string | undefined },
       actor: Actor,
     ) {
-      const before = models.sms.configuration;
-      const storedSecret = canKeepSecret(before.settings.provider, settings.provider) ? before.secret : null;
+      const current = models.sms.configuration;
+      const storedSecret = canKeepSecret(current.settings.provider, settings.provider)
+        ? current.secret
+        : null;
       const secret =
         newSecret === undefined ? storedSecret : await sealPassword(keys, newSecret).catch(throwRefusal);
       await recordSetting(deps, smsSetting, { settings, secret }, actor);

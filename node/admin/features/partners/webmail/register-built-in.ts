@@ -35,6 +35,9 @@ import { createServerCredentials } from './server-credentials.ts';
 
 type Deps = ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> };
 
+/** How long a server may keep rejecting the gateways' credentials before they are replaced. */
+const UNKNOWN_GATEWAY_GRACE_MS = MINUTE_MS / 2;
+
 const savedStateSchema = z.object({
   /** The URL that demo mode put into the policy. */
   demoUrl: z.string().optional(),
@@ -72,7 +75,7 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
     const name = builtInServerName(member?.name || settings.node);
     const registered = models.webmail.servers().find((server) => server.name === name);
     const offer = readOffer(deps.layout);
-    if (!settings.tryOut) await endDemoUrl(deps);
+    if (!settings.tryOut) await clearDemoUrl(deps);
     if (registered && !registered.isBuiltIn) {
       if (isEnabled) throw new Error(`another webmail server has the name ${name}`);
       return;
@@ -88,7 +91,7 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
       if (settings.tryOut) await setDemoUrl(deps, offer);
     }
     const current = new Set([name, ...members.map((gateway) => builtInServerName(gateway.name))]);
-    await removeObsolete(deps, name, current);
+    await removeObsoleteServers(deps, name, current);
   }
 
   return { name: 'register built-in webmail', intervalMs: SECOND_MS, runAtStart: true, detached: true, run };
@@ -104,7 +107,7 @@ async function registerServer(
   const isPaired =
     registered?.fingerprint === offer.fingerprint &&
     (readSavedState(deps).removals ?? 0) >= removals &&
-    !hasForgottenGateways(deps, registered);
+    !hasLostPairing(deps, registered);
   if (isPaired && registered.host === host && registered.port === port) return;
   const actor = systemActor(deps, 'built-in webmail is on');
   const server = isPaired
@@ -116,10 +119,11 @@ async function registerServer(
 }
 
 /** Happens after restoring a backup in which the server's folder and the event log disagree. */
-function hasForgottenGateways({ layout, nowMs }: Deps, { name, since }: NamedWebmailServer): boolean {
+function hasLostPairing({ layout, nowMs }: Deps, { name, since }: NamedWebmailServer): boolean {
   const state = readWebmailState(layout).servers.find((server) => server.name === name);
   return (
-    state?.problem?.kind === 'unknown' && nowMs() - Math.max(since, state.problem.sinceMs) > MINUTE_MS / 2
+    state?.problem?.kind === 'unknown' &&
+    nowMs() - Math.max(since, state.problem.sinceMs) > UNKNOWN_GATEWAY_GRACE_MS
   );
 }
 
@@ -127,7 +131,11 @@ function hasForgottenGateways({ layout, nowMs }: Deps, { name, since }: NamedWeb
  * Removes the servers of former gateways, and this gateway's own server under an earlier name. The last server stays,
  * so that messages wait for it and an alert reports that the mailboxes are unreachable.
  */
-async function removeObsolete(deps: Deps, ownName: string, current: ReadonlySet<string>): Promise<void> {
+async function removeObsoleteServers(
+  deps: Deps,
+  ownName: string,
+  current: ReadonlySet<string>,
+): Promise<void> {
   const { webmail } = deps.models;
   const ownServer = webmail.servers().find(({ name }) => name === ownName);
   for (const { name, fingerprint, isBuiltIn } of webmail.servers()) {
@@ -180,7 +188,7 @@ async function setDemoUrl(deps: Deps, offer: BuiltInOffer): Promise<void> {
 }
 
 /** The URL stays only if the built-in server remains on and still answers there. */
-async function endDemoUrl(deps: Deps): Promise<void> {
+async function clearDemoUrl(deps: Deps): Promise<void> {
   const { demoUrl } = readSavedState(deps);
   if (demoUrl === undefined) return;
   const { webmail } = deps.settings;

@@ -74,7 +74,7 @@ export const webmailRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     exposes: exposure<{ name: string; token: string }>('change-mail-flow', {
-      shows({ name, token }) {
+      describe({ name, token }) {
         const server = parsePairingToken(token);
         return { name, host: server?.host, port: server?.port, fingerprint: server?.fingerprint };
       },

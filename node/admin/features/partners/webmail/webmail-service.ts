@@ -42,7 +42,7 @@ import {
   type WebmailAccountState,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { changeAccess, latestExpiry } from '#node/partners/webmail-accounts/recall-message.ts';
-import { currentPasswordForm } from '#node/partners/webmail-accounts/server-features.ts';
+import { currentPasswordFormat } from '#node/partners/webmail-accounts/server-features.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { currentAccounts } from '#projections/webmail-owners.ts';
 import { isResponding, requireOtherCopy } from './only-copy.ts';
@@ -89,7 +89,8 @@ export async function loadMessageStatistics(
   const request = {
     search: '',
     state: null,
-    left: 'webmail',
+    left: 'webmail', // The delivery method.
+
     sinceMs: nowMs - STATISTICS_DAYS * DAY_MS,
     limit: PAGE_SIZE,
   } as const;
@@ -111,7 +112,7 @@ export async function loadMessageStatistics(
   return statistics;
 }
 
-type AddressedCopy = { spoolId: string; recipient: string };
+type MessageCopyRef = { spoolId: string; recipient: string };
 
 const REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', PlainTextCode>> = {
   none: 'webmail.noMessage',
@@ -136,7 +137,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       (gateway) => builtInServerName(gateway) === server,
     );
   /** Resets or reopens an account, and returns its new password. */
-  async function withNewPassword(
+  async function issueNewPassword(
     operation: typeof resetAccount,
     address: string,
     actor: Actor,
@@ -145,7 +146,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     const result = await operation(
       deps,
       parseAddressInput(address),
-      currentPasswordForm(deps),
+      currentPasswordFormat(deps),
       actor,
       sender,
     ).catch(throwRefusal);
@@ -155,7 +156,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
   }
   /** Resets the account of this sender's organisation, and emails the password to the sender. */
   async function resetAndNotifySender(sender: string, address: string, actor: Actor): Promise<void> {
-    const { password } = await withNewPassword(resetAccount, address, actor, sender);
+    const { password } = await issueNewPassword(resetAccount, address, actor, sender);
     const language = getAddressLanguage(models, sender);
     const content = passwordIssuedNotice(language, { address, password });
     await emailUser(deps, { to: sender, kind: 'passwordIssued', language, content }, actor).catch(
@@ -170,8 +171,8 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     if (result.kind === 'refused') throw refusal(result.refusal);
     await awaitReadModels(deps);
   }
-  async function changeCopies(
-    { spoolId, recipient }: AddressedCopy,
+  async function changeMessageAccess(
+    { spoolId, recipient }: MessageCopyRef,
     requested: AccessChange,
     actor: Actor,
   ): Promise<void> {
@@ -221,7 +222,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       (await loadAccountHistory(deps, parseAddressInput(address)).catch(throwRefusal)).reverse(),
     /** Existing messages remain readable. */
     resetPassword: ({ address }: { address: string }, actor: Actor) =>
-      withNewPassword(resetAccount, address, actor),
+      issueNewPassword(resetAccount, address, actor),
     async resetForSender(request: { address: string }, actor: Actor): Promise<{ sender: string }> {
       const address = parseAddressInput(request.address);
       const senders = currentAccounts(models, address).map(({ sender }) => sender);
@@ -235,7 +236,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     },
     /** Reopens a closed account. Messages still in the mailbox become readable again. */
     reopen: ({ address }: { address: string }, actor: Actor) =>
-      withNewPassword(reopenAccount, address, actor),
+      issueNewPassword(reopenAccount, address, actor),
     close: ({ address }: { address: string }, actor: Actor) => changeAccount(closeAccount, address, actor),
     /** Removes the external user's 2FA. The password is unchanged. */
     removeSecondStep: ({ address }: { address: string }, actor: Actor) =>
@@ -257,10 +258,11 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       };
     },
     /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
-    recall: (copy: AddressedCopy, actor: Actor) => changeCopies(copy, { action: 'recall' }, actor),
-    withdraw: (copy: AddressedCopy, actor: Actor) => changeCopies(copy, { action: 'withdraw' }, actor),
-    setExpiry: ({ days, ...copy }: AddressedCopy & { days: number }, actor: Actor) =>
-      changeCopies(copy, { action: 'expire', untilMs: actor.atMs + days * DAY_MS }, actor),
+    recall: (copy: MessageCopyRef, actor: Actor) => changeMessageAccess(copy, { action: 'recall' }, actor),
+    withdraw: (copy: MessageCopyRef, actor: Actor) =>
+      changeMessageAccess(copy, { action: 'withdraw' }, actor),
+    setExpiry: ({ days, ...copy }: MessageCopyRef & { days: number }, actor: Actor) =>
+      changeMessageAccess(copy, { action: 'expire', untilMs: actor.atMs + days * DAY_MS }, actor),
     async servers(): Promise<readonly WebmailServerRow[]> {
       const healthByName = new Map(
         readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]),

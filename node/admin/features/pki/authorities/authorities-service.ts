@@ -138,7 +138,7 @@ function listPrivateAuthorities(deps: ServiceDeps): PrivateAuthority[] {
     const toRows = (state: PrivateAuthority['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
     if (stored.status === 'revoked') return toRows('revoked');
     if (stored.trust === 'distrusted') return toRows('distrusted');
-    const isAnchor = models.authorities.anchor(sha256)?.status === 'trusted';
+    const isAnchor = models.authorities.findAnchor(sha256)?.status === 'trusted';
     if (!isAnchor && isDistrustedRoot(models.publicRoots.store, stored.facts.publicKeySha256)) return [];
     if (!isAnchor && (stored.origin !== 'operator' || isTrustedAuthority(models, stored))) return [];
     if (notAfterMs < effectiveNowMs(deps)) return toRows('expired');
@@ -149,7 +149,7 @@ function listPrivateAuthorities(deps: ServiceDeps): PrivateAuthority[] {
 async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256, der }: SeenAuthority): boolean => {
     const stored = models.certificates.get(sha256);
-    const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
+    const isTrusted = models.authorities.findAnchor(sha256)?.status === 'trusted';
     if (isTrusted || stored?.trust === 'distrusted' || stored?.status === 'revoked') return true;
     const certificate = readCertificate(fromBase64Url(der));
     const facts = toCertificateFacts(certificate, null);
@@ -237,7 +237,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
     async createIssuing({ purpose }: { purpose: CaPurpose }, actor: Actor): Promise<readonly string[]> {
-      const ids = await deps.authority.createIssuing(purpose, actor).catch((error: Error) => {
+      const ids = await deps.authority.createIssuingCa(purpose, actor).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyOfflineError() : toRefusal(error);
       });
       await awaitReadModels(deps);
@@ -267,7 +267,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     async requestForPerson(request: { address: string }, actor: Actor): Promise<{ readonly pem: string }> {
       const address = parseAddressInput(request.address);
       const name = deps.models.users.findEnrolled(address)?.name ?? '';
-      const result = await authority.requestForUser({ address, name }, actor).catch(throwRefusal);
+      const result = await authority.requestUserCertificate({ address, name }, actor).catch(throwRefusal);
       if (result.kind === 'refused') {
         throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
       }
@@ -315,10 +315,10 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;
     inUse.set(authorityId, (inUse.get(authorityId) ?? 0) + 1);
   }
-  const listed = [...models.authorities.authorities()].filter(
+  const visibleAuthorities = [...models.authorities.authorities()].filter(
     ({ facts }) => !models.certificates.isErased(facts.sha256),
   );
-  return listed.map((authority): AuthorityRow => {
+  return visibleAuthorities.map((authority): AuthorityRow => {
     const { authorityId, purpose = 'root', sha256, der, notAfter, crlUrl } = authority.facts;
     const { subject, issuer } = readCertificate(fromBase64Url(der));
     const { crl, keyIsAway } = authority;

@@ -52,6 +52,7 @@ const planSchema = z.strictObject({
     .enum(['unspecified', 'keyCompromise', 'cACompromise', 'affiliationChanged', 'superseded'])
     .default('superseded'),
   perMinute,
+  /** Pauses for review after this many users. */
   first: z.number().int().min(1).max(1_000_000).nullable().default(null),
   reason,
 });

@@ -46,8 +46,8 @@ export interface ReissueProgress {
 export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
   const loadReissue = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
-  const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
-    [...usersToReissue(models, scope, before, issuedAt)].length;
+  const countRemaining = (scope: ReissuePlan['scope'], issuedBeforeMs: number): number =>
+    [...usersToReissue(models, scope, issuedBeforeMs, issuedAt)].length;
   const runCommand = async (command: Undated<Parameters<typeof reissueDecider.decide>[0]>, actor: Actor) => {
     await perform(deps, reissueDecider, REISSUE_STREAM, command, actor);
   };
@@ -94,7 +94,7 @@ export function issuanceService(deps: ServiceDeps) {
       const userCount = countRemaining(scope, actor.atMs);
       if (userCount === 0) throw refusal('nobody-to-do');
       const about = { scope: scopeLabel(scope), people: String(userCount) };
-      await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, actor, () =>
+      await withApproval(deps, { act: 'reissue-certificates', about, boundInput: plan }, actor, () =>
         runCommand({ type: 'BeginReissue', plan, people: userCount }, actor),
       );
     },
@@ -112,7 +112,7 @@ export function issuanceService(deps: ServiceDeps) {
 
 function toProgress(
   state: Exclude<Reissue, { status: 'none' }>,
-  countRemaining: (scope: ReissuePlan['scope'], before: number) => number,
+  countRemaining: (scope: ReissuePlan['scope'], issuedBeforeMs: number) => number,
 ): ReissueProgress {
   const { status, plan, people, begunAt } = state;
   const hasEnded = status === 'ended';

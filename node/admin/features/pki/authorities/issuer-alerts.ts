@@ -28,6 +28,7 @@ const stoppedOrderAlerts = (models: ReadModels, nowMs: number): Alert[] =>
   });
 
 function failedOrderAlerts({ externalIssuing, users }: ReadModels, nowMs: number): Alert[] {
+  // A request's `why` is the reason for its last failure; it is empty if there has been none.
   const failed: { address: string; problem: string }[] = [];
   for (const [address, request] of externalIssuing.requests) {
     if (!('why' in request) || request.why === '' || !users.findEnrolled(address)) continue;

@@ -42,10 +42,10 @@ export function resolveOrderPolicy(
   change: PolicyChange & Connection,
 ): { [Field in keyof PolicyChange & string]: OrderPolicy[Field] } {
   const existing = externalIssuing.issuers.find((issuer) => isSameIssuer(issuer, change));
-  const before =
+  const current =
     existing?.protocol === change.protocol ? existing : { ...DEFAULTS[change.protocol], ...existing };
-  const { ordersPerMonth = before.ordersPerMonth, whilePending = before.whilePending } = change;
-  const { orderFor = before.orderFor, autoRevoke = before.autoRevoke } = change;
+  const { ordersPerMonth = current.ordersPerMonth, whilePending = current.whilePending } = change;
+  const { orderFor = current.orderFor, autoRevoke = current.autoRevoke } = change;
   return {
     ordersPerMonth: ordersPerMonth ?? undefined,
     whilePending: whilePending === 'wait' ? whilePending : undefined,
@@ -83,7 +83,7 @@ export async function forecastOrders(
   const issuers = draft ? [...connected.filter((issuer) => !isSameIssuer(issuer, draft)), draft] : connected;
   const users = reissue
     ? [...usersToReissue(models, reissue, Infinity, issuedAt)]
-    : [...models.users.people()].filter((user) => needsOrder(models, user, atMs, issuers));
+    : [...models.users.listEnrolledUsers()].filter((user) => needsOrder(models, user, atMs, issuers));
   await prefetchDirectoryData(
     deps,
     users.map(({ address }) => address),

@@ -75,6 +75,7 @@ export async function buildIssuer(
   );
   const seal: Seal = (secret) => sealPassword(keys, secret).catch(throwRefusal);
   const hasSecret = input.user === null && connector.settings.secret !== undefined;
+  const resolveSecret = async () => (password === undefined ? existing?.secret : await seal(password));
   const issuer: ExternalIssuer = {
     domain,
     group,
@@ -87,7 +88,7 @@ export async function buildIssuer(
     caName,
     fingerprint: input.fingerprint?.replace(/[\s:]/g, '').toLowerCase(),
     user: await buildUser(input, existing, seal),
-    secret: hasSecret ? (password === undefined ? existing?.secret : await seal(password)) : undefined,
+    secret: hasSecret ? await resolveSecret() : undefined,
     account: protocol === 'acme' ? await buildAcmeAccount(input, existing, seal) : undefined,
     identity: protocol === 'est' ? await buildTlsIdentity(input, existing, seal) : undefined,
   };

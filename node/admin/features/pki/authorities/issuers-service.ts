@@ -185,7 +185,7 @@ export function issuersService(deps: Deps) {
       if (!issuer) {
         throw new AdminRefusal('not-allowed', 'issuers.notConfigured');
       }
-      const user = { address, name: models.users.findEnrolled(address)?.name ?? '', keepsRefusedKey: false };
+      const user = { address, name: models.users.findEnrolled(address)?.name ?? '', reuseRejectedKey: false };
       const ports = { ...deps, waitForModels: () => awaitReadModels(deps) };
       const ca = toCaSettings(deps.settings);
       const result = await requestFromIssuer(ports, ca, issuer, user, actor).catch(throwRefusal);

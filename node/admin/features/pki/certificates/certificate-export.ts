@@ -4,9 +4,9 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { certificateKind } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
@@ -55,9 +55,10 @@ export async function exportMany(
       if (status === 'trusted' && isUnexpired(facts.expiresAt) && isSelected(facts.addresses))
         keys.set(fingerprint, fromBase64Url(facts.publicKey));
   } else {
-    for (const { facts, status } of models.ownKeys.all())
-      if (status === 'active' && facts.fingerprint !== undefined && facts.owner.kind === 'person')
-        if (isSelected([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
+    for (const { facts, status } of models.ownKeys.all()) {
+      if (status !== 'active' || facts.fingerprint === undefined || facts.owner.kind !== 'person') continue;
+      if (isSelected([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
+    }
   }
   const count = certificates.length + keys.size;
   if (count === 0) throw new AdminRefusal('unknown', 'certificates.noMatch');
@@ -65,7 +66,7 @@ export async function exportMany(
     throw new AdminRefusal('not-allowed', 'certificates.tooManyMatches', { count, max: KEYS_MAX });
   const files: NamedFile[] = [];
   if (certificates.length > 0)
-    files.push({ name: 'certificates.p7b', bytes: certificatesOnly(certificates) });
+    files.push({ name: 'certificates.p7b', bytes: encodeCertificatesOnly(certificates) });
   if (keys.size > 0)
     files.push({ name: 'openpgp-keys.asc', bytes: (await loadOpenPgpKeys()).armourKeys([...keys.values()]) });
   return { fileName: 'keys.zip', mediaType: 'application/zip', bytes: await createZip(files) };
@@ -79,7 +80,7 @@ export async function exportFile(
   const stored = findCertificate(models, fingerprint);
   if (stored) {
     const certificate = readCertificate(fromBase64Url(stored.facts.der));
-    const getChain = () => [certificate, ...knownIssuerChain(models, certificate)].map(({ der }) => der);
+    const getChain = () => [certificate, ...getKnownIssuerChain(models, certificate)].map(({ der }) => der);
     return toCertificateFile(stored, format, getChain);
   }
   const partnerKey = models.partnerKeys.get(fingerprint);
@@ -87,7 +88,7 @@ export async function exportFile(
     partnerKey?.facts.publicKey ?? models.ownKeys.findByFingerprint(fingerprint)?.facts.publicKey;
   if (!publicKey) throw new AdminRefusal('unknown', 'certificates.notFound');
   const bytes = fromBase64Url(publicKey);
-  const name = fingerprint.slice(-16);
+  const name = fingerprint.slice(-FINGERPRINT_CHARS);
   const mediaType = 'application/pgp-keys';
   if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
   if (format === 'openpgp-armored')
@@ -111,7 +112,7 @@ function toCertificateFile(
       return {
         fileName: `${name}.p7b`,
         mediaType: 'application/pkcs7-mime',
-        bytes: certificatesOnly(getChain()),
+        bytes: encodeCertificatesOnly(getChain()),
       };
     default:
       throw new AdminRefusal('not-exportable', 'certificates.formatNotForCertificates');

@@ -29,7 +29,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { certificateAddresses, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { findOwnKey, updatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { findOwnKey, findUpdatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
@@ -183,7 +183,8 @@ async function findDomainKeys(
     ),
   );
   const isOwn = parsed.ownOpenPgp.length > 0;
-  for (const key of isOwn ? parsed.ownOpenPgp.map(({ keyData }) => keyData.publicKey) : parsed.partnerKeys) {
+  const openPgpKeys = isOwn ? parsed.ownOpenPgp.map(({ keyData }) => keyData.publicKey) : parsed.partnerKeys;
+  for (const key of openPgpKeys) {
     const entry = await previewPartnerKey(deps, key, atMs);
     if (entry.id !== null) keys.push(toOpenPgpDomainKey(entry, isOwn, listedDomains));
   }
@@ -397,7 +398,7 @@ async function assignBestKeys(
 }
 
 function selectBestSmimeKeys({ models }: ServiceDeps, address: string, { atMs }: Actor): UserCommand | null {
-  const smime = updatedSmimeKeys(models, address, atMs);
+  const smime = findUpdatedSmimeKeys(models, address, atMs);
   return smime && { type: 'EquipWithSmime', smime, at: atMs };
 }
 
@@ -414,16 +415,17 @@ async function selectBestOpenPgpKey(
     if (facts.technology !== 'openpgp' || status !== 'active') continue;
     const publicKey = fromBase64Url(facts.publicKey);
     const { sign, encrypt } = await getKeyCapabilities(publicKey, actor.atMs);
-    if (!sign.can || facts.usage === 'encrypt') continue;
+    if (!sign.isUsable || facts.usage === 'encrypt') continue;
     const { expiresAtMs, fingerprint, createdAtMs } = await describeKey(publicKey, actor.atMs);
     const rank = [
-      Number(encrypt.can && facts.usage !== 'sign'),
+      Number(encrypt.isUsable && facts.usage !== 'sign'),
       Number(isImported(facts)),
       expiresAtMs ?? Infinity,
       createdAtMs,
     ];
     candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
   }
+  // Compare the ranks element by element, highest first.
   const [best] = candidates.sort((a, b) => {
     const index = a.rank.findIndex((value, i) => value !== b.rank[i]);
     if (index < 0) return 0;

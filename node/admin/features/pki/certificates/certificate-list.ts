@@ -42,8 +42,10 @@ export async function listCertificates(
   const { kind, technology } = request;
   const isMatch = buildMatcher(request.search);
   // Names are sorted by the part that the list shows. This is skipped if no order is requested.
-  const commonName = (name: string): string =>
-    (request.order && /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1]) || name;
+  const toSortName = (name: string): string => {
+    if (!request.order) return name;
+    return /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1] ?? name;
+  };
   const newest = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
     for (const source of [listOwnAuthorities(models), models.certificates.all()]) {
@@ -53,10 +55,10 @@ export async function listCertificates(
         if (isMatch(subject, addresses, sha256, issuer))
           newest.push({
             certificate,
-            address: addresses[0] ?? commonName(subject),
+            address: addresses[0] ?? toSortName(subject),
             kind: certificateKind(certificate),
             technology: 'smime',
-            issuer: commonName(issuer),
+            issuer: toSortName(issuer),
             notAfterMs: notAfter,
           });
       }
@@ -123,13 +125,13 @@ function buildMatcher(search: string): Matcher {
   if (search === '') return () => true;
   const pattern = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
   const isHex = /^[0-9a-f]+$/i.test(search);
-  const issuers = new Map<string, boolean>();
+  const isMatchByIssuer = new Map<string, boolean>();
   return (name, addresses, fingerprint, issuer) => {
     if (pattern.test(name) || addresses.some((address) => pattern.test(address))) return true;
     if (isHex && pattern.test(fingerprint)) return true;
     if (issuer === undefined) return false;
-    const isIssuerMatch = issuers.get(issuer) ?? pattern.test(issuer);
-    issuers.set(issuer, isIssuerMatch);
+    const isIssuerMatch = isMatchByIssuer.get(issuer) ?? pattern.test(issuer);
+    isMatchByIssuer.set(issuer, isIssuerMatch);
     return isIssuerMatch;
   };
 }

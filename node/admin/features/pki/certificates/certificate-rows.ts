@@ -17,10 +17,10 @@ export interface RowDeps {
   readonly nowMs: number;
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
   /** Whether a directory lists it for an internal user's mail client. */
-  readonly isListed: (certificate: KnownCertificate) => boolean;
+  readonly isListedInDirectory: (certificate: KnownCertificate) => boolean;
   readonly isPinned: (stored: KnownCertificate | KnownPartnerKey) => boolean;
   /** IDs of those received by email that await an operator's decision while another is in use. */
-  readonly undecided: ReadonlySet<string>;
+  readonly undecidedIds: ReadonlySet<string>;
   /** How long a row waits for its CA's servers before it is marked as being checked. */
   readonly timeoutMs?: number;
   /** Set for a past view, in which no CA is contacted. */
@@ -34,7 +34,16 @@ export function certificateKind({ facts, origin }: KnownCertificate): Certificat
 
 export async function toCertificateRow(
   stored: KnownCertificate,
-  { validator, nowMs, isTrustedAuthority, isListed, isPinned, undecided, timeoutMs, isPast }: RowDeps,
+  {
+    validator,
+    nowMs,
+    isTrustedAuthority,
+    isListedInDirectory,
+    isPinned,
+    undecidedIds,
+    timeoutMs,
+    isPast,
+  }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = stored;
   const isAuthority = facts.usages.includes('ca');
@@ -47,7 +56,7 @@ export async function toCertificateRow(
     : null;
   const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
-  const isValid = origin === 'directory' ? isListed(stored) : validity === 'good';
+  const isValid = origin === 'directory' ? isListedInDirectory(stored) : validity === 'good';
   const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(stored) : isValid);
   const isBeingChecked = needsValidation && trust === 'by-path' && validity === null;
   const { publicKey } = readCertificate(fromBase64Url(facts.der));
@@ -66,7 +75,7 @@ export async function toCertificateRow(
     notAfterMs: facts.notAfter,
     trust: trust === 'by-path' ? 'undecided' : trust,
     revoked,
-    usable: !revoked && isInValidityPeriod && trust !== 'distrusted' && isTrusted && !undecided.has(id),
+    usable: !revoked && isInValidityPeriod && trust !== 'distrusted' && isTrusted && !undecidedIds.has(id),
     ...(isBeingChecked ? { isBeingChecked } : {}),
     ...(isPast && needsValidation && origin !== 'own-ca' && { isRevocationUnknown: true }),
     origin: origin === 'signed-mail' || origin === 'first-use' || origin === 'changed-key' ? 'mail' : origin,

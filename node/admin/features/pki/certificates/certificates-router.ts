@@ -76,10 +76,10 @@ export const certificatesRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.certificates.list(input)),
 
-  /** `owner` is an address or a domain. */
+  /** Lists the certificates and keys of `owner`, which is an address or a domain. */
   of: readCertificates
     .input(z.strictObject({ owner: line(320).min(1) }))
-    .query(({ ctx, input }) => ctx.services.certificates.of(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.listByOwner(input)),
 
   get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
     const detail = await ctx.services.certificates.get(input.id);
@@ -88,7 +88,7 @@ export const certificatesRouter = router({
     return detail;
   }),
 
-  /** A mutation only because the file must be sent by POST. */
+  /** Previews an import. It is a mutation only because the file must be sent by POST. */
   look: change({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(fileSchema)
     .mutation(({ ctx, input: { fileName, base64, password } }) => {
@@ -103,7 +103,7 @@ export const certificatesRouter = router({
     discloses: 'nothing',
     storesResponse: true,
     exposes: exposure<z.infer<typeof fileSchema>>('change-keys', {
-      async shows({ fileName, base64, password }, { certificates }) {
+      async describe({ fileName, base64, password }, { certificates }) {
         const bytes = Buffer.from(base64, 'base64');
         const { entries } = await certificates.preview({ fileName, bytes, password });
         const contents = entries.map(({ what, name, about }) => ({
@@ -159,7 +159,7 @@ export const certificatesRouter = router({
     approval: 'export-private-key',
     exposes: exposure<{ id: string }>('export-private-key', {
       notifies: async ({ id }, { certificates }) =>
-        ((await certificates.get(id))?.addresses ?? []).map((to) => ({ to, what: 'keyExported' })),
+        ((await certificates.get(id))?.addresses ?? []).map((to) => ({ to, kind: 'keyExported' })),
     }),
     costly: true,
   })
@@ -184,7 +184,7 @@ export const certificatesRouter = router({
         renewal: z.enum(['all', 'manual', 'automatic']).default('all'),
       }),
     )
-    .query(({ ctx, input }) => ctx.services.certificates.endings(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.listExpiring(input)),
 
   recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address }))
@@ -196,7 +196,7 @@ export const certificatesRouter = router({
     discloses: { recordedAs: 'PrivateKeyExported' },
     dangerous: true,
     exposes: exposure<{ address: string }>('export-private-key', {
-      notifies: ({ address }) => [{ to: address, what: 'keyExported' }],
+      notifies: ({ address }) => [{ to: address, kind: 'keyExported' }],
     }),
   })
     .input(
@@ -217,11 +217,11 @@ export const certificatesRouter = router({
     discloses: 'nothing',
     exposes: exposure<{ id: string; trust: string }>('change-keys', {
       when: ({ trust }) => trust === 'trusted',
-      shows: describeWithOwners,
+      describe: describeWithOwners,
     }),
     weakens: weakening<{ id: string; trust: string }>({
       when: ({ trust }) => trust === 'distrusted',
-      shows: describeWithOwners,
+      describe: describeWithOwners,
     }),
   })
     .input(
@@ -242,7 +242,7 @@ export const certificatesRouter = router({
     ...KEYS_OR_TRUST,
     scope: 'organisation',
     discloses: 'nothing',
-    weakens: weakening({ shows: describeWithOwners }),
+    weakens: weakening({ describe: describeWithOwners }),
   })
     .input(
       z.strictObject({
@@ -303,10 +303,10 @@ export const certificatesRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     exposes: exposure<{ id: string; to: string }>('change-keys', {
-      shows: describeWithOwners,
-      notifies: async ({ to }, { people: users }) =>
+      describe: describeWithOwners,
+      notifies: async ({ to }, { users }) =>
         (await users.domains()).some(({ domain }) => to.toLowerCase().endsWith(`@${domain}`))
-          ? [{ to, what: 'keyAssigned' }]
+          ? [{ to, kind: 'keyAssigned' }]
           : [],
     }),
   })
@@ -320,7 +320,7 @@ export const certificatesRouter = router({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ id: string }>('change-keys', { shows: describeWithOwners }),
+    exposes: exposure<{ id: string }>('change-keys', { describe: describeWithOwners }),
   })
     .input(z.strictObject({ id, to: address, reason }))
     .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {

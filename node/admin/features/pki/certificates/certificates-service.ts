@@ -47,7 +47,7 @@ import type {
 } from './certificates-types.ts';
 import { createKeys, renewOwnKey } from './create-keys.ts';
 import { listFirstUseKeys, listFirstUseSettings, setFirstUse } from './first-use.ts';
-import { assignKey, getKeyReach, setSubaddressSeparator } from './key-assignments.ts';
+import { assignKey, getKeyAssignments, setSubaddressSeparator } from './key-assignments.ts';
 import { findRecoverableKeys, recoverKeys } from './key-recovery.ts';
 import {
   findCertificate,
@@ -82,8 +82,8 @@ export function certificatesService(deps: CertificatesDeps) {
   const { models } = deps;
   const createRowDeps = (): RowDeps => {
     const nowMs = effectiveNowMs(deps);
-    const undecided = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
-    const isListed = ({ facts }: KnownCertificate): boolean =>
+    const undecidedIds = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
+    const isListedInDirectory = ({ facts }: KnownCertificate): boolean =>
       facts.addresses.some((address) =>
         models.clientCertificates.listByAddress(address, models.directory).includes(facts.sha256),
       );
@@ -91,16 +91,16 @@ export function certificatesService(deps: CertificatesDeps) {
       validator: deps.validator,
       nowMs,
       isTrustedAuthority: (authority) => isTrustedAuthority(models, authority),
-      isListed,
+      isListedInDirectory,
       isPinned: (stored) => models.partners.hasPinned(stored),
-      undecided,
+      undecidedIds,
       isPast: deps.past !== undefined,
     };
   };
   return {
     list: (request: CertificateListRequest) =>
       listCertificates(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
-    of: ({ owner }: { owner: string }): Promise<readonly CertificateRow[]> =>
+    listByOwner: ({ owner }: { owner: string }): Promise<readonly CertificateRow[]> =>
       listOwnerKeys(deps, owner, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     get: (id: string) => loadDetail(deps, id, createRowDeps()),
     /** Previews an import without recording anything, so that fingerprints can be compared first. */
@@ -121,9 +121,9 @@ export function certificatesService(deps: CertificatesDeps) {
       listConflicts(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /**
      * Items that expire within `days` or expired recently, earliest first. `routine` includes CRLs that are not overdue.
-     * `renewal` selects those that need an operator, or those that the gateway renews.
+     * `renewal` selects those that need an operator, or those that the gateway renews. `whose` filters by owner.
      */
-    async endings({
+    async listExpiring({
       days,
       whose,
       routine,
@@ -133,12 +133,14 @@ export function certificatesService(deps: CertificatesDeps) {
     }: ExpiryRequest): Promise<Page<ExpiryRow>> {
       const nowMs = effectiveNowMs(deps);
       const untilMs = nowMs + days * DAY_MS;
+      const matchesOwner = (kind: ExpiryRow['what']): boolean =>
+        whose === 'all' || kind.startsWith('partner-') === (whose === 'partners');
       const rows = listExpiries(deps, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
           (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
           !(deps.past && what === 'server-file') && // Files on disk have no history.
-          (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
+          matchesOwner(what) &&
           matchesSearch(search, name),
       );
       const isAutomatic = (row: ExpiryRow): boolean => isAutoRenewed(row, nowMs, isOrderedByAcme(deps, row));
@@ -265,7 +267,7 @@ async function loadDetail(
           ? ['pem', 'der', 'p7b', 'p12']
           : ['pem', 'der', 'p7b'],
       abilities: listPartnerCapabilities(models, stored),
-      reach: getKeyReach(models, row.id, row.addresses),
+      reach: getKeyAssignments(models, row.id, row.addresses),
       history,
     };
   }
@@ -294,17 +296,17 @@ async function loadDetail(
       ...(ownKey ? (['openpgp-revocation'] as const) : []),
     ],
     abilities: [],
-    reach: getKeyReach(models, row.id, row.addresses),
+    reach: getKeyAssignments(models, row.id, row.addresses),
     history: await loadHistory(deps, streams),
   };
 }
 
-function listProblems(row: CertificateRow, { nowMs, undecided }: RowDeps): string[] {
+function listProblems(row: CertificateRow, { nowMs, undecidedIds }: RowDeps): string[] {
   if (row.usable) return [];
   if (row.revoked) return ['revoked'];
   if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
   if (nowMs < row.notBeforeMs) return ['not-yet-valid'];
-  if (undecided.has(row.id) && row.technology === 'smime') return ['another-in-use'];
+  if (undecidedIds.has(row.id) && row.technology === 'smime') return ['another-in-use'];
   return [row.trust === 'distrusted' ? 'distrusted' : 'not-trusted'];
 }
 
@@ -333,7 +335,7 @@ function getCaRevocationStatus(
   { externalIssuing }: CertificatesDeps['models'],
   sha256: string,
 ): Pick<CertificateDetail, 'revocationAtCa'> {
-  const ordered = externalIssuing.ordered().find((order) => order.sha256 === sha256);
+  const ordered = externalIssuing.listOrderedCertificates().find((order) => order.sha256 === sha256);
   if (!ordered) return {};
   if (externalIssuing.getRevocation(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
   return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };

@@ -38,7 +38,7 @@ export interface CertificateRow {
 }
 
 /** What an external user's mail client supports, and the algorithms used as a result. */
-export interface PartnerAbilities {
+export interface PartnerCapabilitiesRow {
   readonly address: string;
   /** The SMIMECapabilities of the last validly signed message, as text; empty if unknown. */
   readonly announced: readonly string[];
@@ -66,7 +66,7 @@ export interface ProfileChoice {
 }
 
 /** The additional addresses that a key is used for, and how subaddresses are treated in their domains. */
-export interface CertificateReach {
+export interface CertificateAssignments {
   /** Addresses and domains that an operator assigned it to. */
   readonly assignedTo: readonly string[];
   /** For each domain that it is used for, whether `name+tag@` is treated as `name@`. */
@@ -74,7 +74,8 @@ export interface CertificateReach {
 }
 
 export interface CertificateDetail extends CertificateRow {
-  readonly reach: CertificateReach;
+  /** The additional addresses and domains that it is assigned to. */
+  readonly reach: CertificateAssignments;
   readonly serial: string;
   readonly subject: string;
   /** The issuer chain up to the trust anchor, as far as it is known. */
@@ -88,7 +89,7 @@ export interface CertificateDetail extends CertificateRow {
   readonly importedAtMs: number | null;
   readonly importedBy: string;
   /** For an external S/MIME certificate, the capabilities of each address. */
-  readonly abilities: readonly PartnerAbilities[];
+  readonly abilities: readonly PartnerCapabilitiesRow[];
   /** The available export formats. */
   readonly exports: readonly (ExportFormat | PrivateExportFormat | RevocationFormat)[];
   /** The events about it and its private key, newest first. */

@@ -18,10 +18,10 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { loadOpenPgpProvisioning } from './lazy-openpgp.ts';
 
-/** `address` may also be one of our domains. `isAnew` issues a certificate even if a valid one exists. */
+/** `address` may also be one of our domains. `forceReissue` issues a certificate even if a valid one exists. */
 export async function createKeys(
   deps: ServiceDeps & { readonly authority: CertificateAuthority },
-  request: { address: string; technology: 'smime' | 'openpgp'; isAnew?: boolean },
+  request: { address: string; technology: 'smime' | 'openpgp'; forceReissue?: boolean },
   actor: Actor,
 ): Promise<string[]> {
   const wholeDomain = canonicalDomain(request.address.replace(/^@/, ''));
@@ -40,7 +40,10 @@ export async function createKeys(
       if (result.kind === 'refused') throw refusal(result.refusal);
       ids = [`openpgp/${result.fingerprint}`];
     } else {
-      const result = await deps.authority.enrol({ address, name, ...(request.isAnew && { reissue }) }, meta);
+      const result = await deps.authority.enrol(
+        { address, name, ...(request.forceReissue && { reissue }) },
+        meta,
+      );
       if (result.kind === 'refused') throw refusal(result.refusal);
       const { signature, encryption } = result.smime;
       // Domain keys are mainly for decryption, so list that certificate first.

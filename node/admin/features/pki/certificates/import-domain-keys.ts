@@ -18,7 +18,7 @@ export interface DomainKey {
   /** Describes the certificate or the public key. */
   readonly entry: ImportEntry;
   /** Identifies the key pair: the digest of a certificate's public key, or an OpenPGP fingerprint. */
-  readonly keyPair: string;
+  readonly keyPairId: string;
   /** The file contains its private key. */
   readonly isOwn: boolean;
   readonly domains: readonly string[];
@@ -41,7 +41,7 @@ export function toSmimeDomainKey(
   const problem = isCa(certificate) ? keyNote('isCa') : usageProblem;
   return {
     entry,
-    keyPair: certificate.publicKeySha256,
+    keyPairId: certificate.publicKeySha256,
     isOwn,
     domains: listedDomains.length > 0 ? listedDomains : certificateDomains(certificate),
     problem,
@@ -59,7 +59,7 @@ export function toOpenPgpDomainKey(
   const problem = entry.revoked ? keyNote('ownerRevoked') : null;
   return {
     entry,
-    keyPair: fingerprintFromId(entry.id ?? ''),
+    keyPairId: fingerprintFromId(entry.id ?? ''),
     isOwn,
     domains: listedDomains.length > 0 ? listedDomains : [...new Set(namedDomains)],
     problem,
@@ -70,8 +70,12 @@ const isInternalDomain = ({ models }: ServiceDeps, domain: string): boolean =>
   models.users.findDomain(domainKeysAddress(domain)) !== null;
 
 /** The addresses under which a private key is recorded, whichever addresses it contains. */
-export function listOwnerAddresses(deps: ServiceDeps, keys: readonly DomainKey[], keyPair: string): string[] {
-  const domains = new Set(keys.flatMap((key) => (key.keyPair === keyPair ? key.domains : [])));
+export function listOwnerAddresses(
+  deps: ServiceDeps,
+  keys: readonly DomainKey[],
+  keyPairId: string,
+): string[] {
+  const domains = new Set(keys.flatMap((key) => (key.keyPairId === keyPairId ? key.domains : [])));
   return [...domains].filter((domain) => isInternalDomain(deps, domain)).map(domainKeysAddress);
 }
 

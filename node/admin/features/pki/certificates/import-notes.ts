@@ -47,31 +47,31 @@ export const formatDate = (ms: number): string => new Date(ms).toISOString().sli
 
 /** Describes the limitations of one of our OpenPGP keys, if any. */
 export function ownKeyNote({ sign, encrypt }: KeyCapabilities): Note {
-  if (!sign.can)
+  if (!sign.isUsable)
     return joinNotes(
-      keyNote(encrypt.can ? 'cannotSign' : 'decryptsOnly'),
+      keyNote(encrypt.isUsable ? 'cannotSign' : 'decryptsOnly'),
       explainMissingCapability('signing', sign),
     );
-  if (!encrypt.can)
+  if (!encrypt.isUsable)
     return joinNotes(keyNote('cannotEncrypt'), explainMissingCapability('encryption', encrypt));
   return NO_NOTE;
 }
 
 /** Describes the limitations of an external user's key, and what to do about them. */
 export function partnerKeyNote({ sign, encrypt }: KeyCapabilities): Note {
-  if (encrypt.can) return NO_NOTE;
-  const usageNote = keyNote(sign.can ? 'verifies' : 'notForNewMail');
+  if (encrypt.isUsable) return NO_NOTE;
+  const usageNote = keyNote(sign.isUsable ? 'verifies' : 'notForNewMail');
   return joinNotes(usageNote, explainMissingCapability('encryption', encrypt), keyNote('askOwner'));
 }
 
 function explainMissingCapability(usage: 'signing' | 'encryption', capability: KeyCapability): Note {
-  if (capability.can) return NO_NOTE;
+  if (capability.isUsable) return NO_NOTE;
   switch (capability.reason) {
-    case 'ended':
+    case 'expired':
       return keyNote(`${usage}Expired`, { day: formatDate(capability.atMs) });
     case 'weak':
       return keyNote(`${usage}Weak`, { algorithm: capability.algorithm });
-    case 'elsewhere':
+    case 'no-secret-key':
       return keyNote(`${usage}Elsewhere`);
     case 'none':
       return keyNote(usage === 'signing' ? 'noSigningKey' : 'noEncryptionKey');

@@ -68,10 +68,12 @@ export async function importOwnOpenPgp(
   let isNew = false;
   for (const address of internalAddresses) {
     // Recipients would reject a signature by a key that does not contain the signer's address.
-    const isNamed = key.addresses.some((keyAddress) => addressKey(keyAddress) === addressKey(address));
+    const keyContainsAddress = key.addresses.some(
+      (keyAddress) => addressKey(keyAddress) === addressKey(address),
+    );
     const recorded = await recordOwnKey(
       deps,
-      isNamed ? source : { ...source, usage: 'encrypt' },
+      keyContainsAddress ? source : { ...source, usage: 'encrypt' },
       address,
       actor,
     );
@@ -93,7 +95,7 @@ export async function importOwnOpenPgp(
 }
 
 const lacksSecretKey = (capability: KeyCapability): boolean =>
-  !capability.can && capability.reason === 'elsewhere';
+  !capability.isUsable && capability.reason === 'no-secret-key';
 
 /** What the included secret keys can be used for; null if they can neither sign nor decrypt. */
 function determineUsage({ sign, encrypt }: KeyCapabilities): 'sign' | 'encrypt' | 'both' | null {

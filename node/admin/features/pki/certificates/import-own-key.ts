@@ -74,9 +74,10 @@ export async function recordOwnKey(
         : facts.fingerprint === source.fingerprint,
     );
   const active = existing.find((key) => key.status === 'active');
-  const coverage = active ? compareSecretParts(source, active.facts) : 'all';
-  if (active && coverage === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
-  if (coverage === 'some') return { keyId: null, isNew: false, problem: keyNote('incomplete') };
+  const comparison = active ? compareSecretParts(source, active.facts) : 'superset';
+  if (active && comparison === 'nothing-new')
+    return { keyId: active.facts.keyId, isNew: false, problem: null };
+  if (comparison === 'incomplete') return { keyId: null, isNew: false, problem: keyNote('incomplete') };
   if (!active && existing.some((key) => key.status === 'revoked')) {
     return { keyId: null, isNew: false, problem: errorNote(refusal('revoked')) };
   }
@@ -107,18 +108,18 @@ export async function recordOwnKey(
 }
 
 /**
- * Compares a file with a stored OpenPGP key, whose owner may have added a subkey since. `none`: the file adds
- * nothing. `all`: it adds something and has all stored parts. `some`: it adds something but lacks stored parts.
+ * Compares a file with a stored OpenPGP key, whose owner may have added a subkey since. `nothing-new`: the file adds
+ * nothing. `superset`: it adds parts and has all stored ones. `incomplete`: it adds parts but lacks stored ones.
  */
 function compareSecretParts(
   { secretParts = [], usage }: OwnKeySource,
   existing: KeyDetails,
-): 'none' | 'some' | 'all' {
-  if (secretParts.length === 0) return 'none';
+): 'nothing-new' | 'incomplete' | 'superset' {
+  if (secretParts.length === 0) return 'nothing-new';
   const knownFingerprints = listFingerprints(fromBase64Url(existing.publicKey));
   const addsUsage = usage === 'both' && existing.usage !== 'both';
-  if (!addsUsage && secretParts.every((part) => knownFingerprints.includes(part))) return 'none';
-  return knownFingerprints.every((part) => secretParts.includes(part)) ? 'all' : 'some';
+  if (!addsUsage && secretParts.every((part) => knownFingerprints.includes(part))) return 'nothing-new';
+  return knownFingerprints.every((part) => secretParts.includes(part)) ? 'superset' : 'incomplete';
 }
 
 /** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */

@@ -1,6 +1,6 @@
 /**
- * Assigns certificates and keys to addresses that they do not contain. A key's reach is the set of addresses and
- * domains that it is used for. A tag mark is the subaddress separator, such as `+`.
+ * Assigns certificates and keys to addresses that they do not contain. `mark` is a domain's subaddress
+ * separator, such as `+`.
  */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import {
@@ -12,14 +12,14 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { certificateKind } from './certificate-rows.ts';
-import type { CertificateReach } from './certificates-types.ts';
+import type { CertificateAssignments } from './certificates-types.ts';
 import { fingerprintFromId } from './known-certificates.ts';
 
-export function getKeyReach(
+export function getKeyAssignments(
   { keyAssignments }: ReadModels,
   id: string,
   addresses: readonly string[],
-): CertificateReach {
+): CertificateAssignments {
   const assignedTo = keyAssignments.listTargets(id);
   const domains = [...addresses, ...assignedTo].map((target) => target.slice(target.lastIndexOf('@') + 1));
   return {

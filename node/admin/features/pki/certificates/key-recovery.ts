@@ -20,7 +20,7 @@ import {
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { findAssignedKeys, listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -46,7 +46,7 @@ export async function findRecoverableKeys(deps: ServiceDeps, address: string): P
   const { models } = deps;
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const candidates = new Map<string, RecoveryCandidate>();
-  const add = async (
+  const addCandidate = async (
     candidate: Omit<RecoveryCandidate, 'row'>,
     reach: RecoverableKey['reach'],
   ): Promise<void> => {
@@ -58,9 +58,9 @@ export async function findRecoverableKeys(deps: ServiceDeps, address: string): P
       });
   };
   const addKeysOwnedBy = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
-    for (const candidate of findSmimeDecryptionKeys(deps, owner)) await add(candidate, reach);
+    for (const candidate of findSmimeDecryptionKeys(deps, owner)) await addCandidate(candidate, reach);
     for (const key of models.ownKeys.listByAddress(owner))
-      if (isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
+      if (isOpenPgpDecryptionKey(key)) await addCandidate({ key, certificates: [] }, reach);
   };
   await addKeysOwnedBy(address, 'person');
   for (const [target, reach] of [
@@ -72,11 +72,11 @@ export async function findRecoverableKeys(deps: ServiceDeps, address: string): P
       const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
       for (const candidate of owners.flatMap((owner) => findSmimeDecryptionKeys(deps, owner)))
         if (candidate.certificates.some(({ facts }) => facts.sha256 === fingerprint))
-          await add(candidate, reach);
+          await addCandidate(candidate, reach);
       for (const { key, certificate } of findAssignedKeys(models, fingerprint, domain))
-        if (key.facts.usage !== 'sign') await add({ key, certificates: [certificate] }, reach);
+        if (key.facts.usage !== 'sign') await addCandidate({ key, certificates: [certificate] }, reach);
       const key = id.startsWith('openpgp/') ? models.ownKeys.findByFingerprint(fingerprint) : null;
-      if (key && isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
+      if (key && isOpenPgpDecryptionKey(key)) await addCandidate({ key, certificates: [] }, reach);
     }
   }
   await addKeysOwnedBy(domainKeysAddress(domain), 'domain');
@@ -162,7 +162,7 @@ export async function recoverKeys(
     throw new AdminRefusal('not-exportable', 'certificates.recoveryKeyInHsm', { id: hsmKey.row.id });
   const keyIds = selectedKeys.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: selectedKeys.map(({ row }) => row.id).join(', ') };
-  const action = { act: 'export-private-key', about, exactly: { keyIds } } as const;
+  const action = { act: 'export-private-key', about, boundInput: { keyIds } } as const;
   const password = await validateExportPassword(deps, action, request.password, actor);
   return withApproval(deps, action, actor, async () => {
     try {
@@ -199,7 +199,7 @@ async function exportKeyFiles(
   if (smime.length > 0) {
     const issuers = smime.flatMap(({ certificates }) =>
       certificates.flatMap(({ facts }) =>
-        knownIssuerChain(models, readCertificate(fromBase64Url(facts.der))),
+        getKnownIssuerChain(models, readCertificate(fromBase64Url(facts.der))),
       ),
     );
     const bytes = await keys.exportPkcs12({

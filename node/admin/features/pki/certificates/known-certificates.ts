@@ -6,7 +6,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -45,7 +45,7 @@ export function isTrustedAuthority(
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
   const certificate = readCertificate(fromBase64Url(authority.facts.der));
-  const issuers = knownIssuerChain(models, certificate);
+  const issuers = getKnownIssuerChain(models, certificate);
   for (const link of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
     if (link === null) return true; // A trust anchor without its own record.
     if (link.status === 'revoked' || link.trust === 'distrusted') return false;

@@ -3,7 +3,7 @@
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type Capability,
-  capabilitiesInUse,
+  getEffectiveCapabilities,
   PROFILE_NAMES,
   partnerDecider,
   partnerStream,
@@ -12,13 +12,13 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { chooseEncryptionAlgorithms, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
+import { formatContentCipher } from '#node/formats/crypto/cms/content-cipher.ts';
 import { listExtensionProfileNames } from '#node/formats/crypto/cms/extension-registry.ts';
-import { capabilityText, findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { findProfileCapabilities, formatCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { PartnerAbilities, ProfileChoice } from './certificates-types.ts';
+import type { PartnerCapabilitiesRow, ProfileChoice } from './certificates-types.ts';
 import { parseAddressOrDomain } from './key-assignments.ts';
 
 const toAlgorithmIdentifier = ({ oid, parameters }: Capability): AlgorithmIdentifier => ({
@@ -27,16 +27,19 @@ const toAlgorithmIdentifier = ({ oid, parameters }: Capability): AlgorithmIdenti
 });
 
 /** The capabilities for each address of an external certificate. */
-export function listPartnerCapabilities(models: ReadModels, stored: KnownCertificate): PartnerAbilities[] {
+export function listPartnerCapabilities(
+  models: ReadModels,
+  stored: KnownCertificate,
+): PartnerCapabilitiesRow[] {
   if (stored.facts.usages.includes('ca') || stored.facts.keyId !== null) return [];
   return stored.facts.addresses.map((address) => {
     const partner = models.partners.getEffective(address);
-    const inUse = capabilitiesInUse(partner)?.map(toAlgorithmIdentifier) ?? null;
+    const inUse = getEffectiveCapabilities(partner)?.map(toAlgorithmIdentifier) ?? null;
     return {
       address,
       announced:
         partner.announced?.capabilities.map((capability) =>
-          capabilityText(toAlgorithmIdentifier(capability)),
+          formatCapability(toAlgorithmIdentifier(capability)),
         ) ?? [],
       announcedAtMs: partner.announced?.signedAt ?? null,
       profile: partner.profile?.name ?? 'automatic',
@@ -55,7 +58,7 @@ function selectAlgorithms(
   const type = certificate.publicKey?.asymmetricKeyType ?? '';
   const nonRsaTransport = type.startsWith('ml-kem') ? 'ml-kem' : 'ecdh';
   return {
-    content: contentCipherText(algorithm),
+    content: formatContentCipher(algorithm),
     keyTransport: type === 'rsa' ? (recipients[0]?.transport ?? '') : nonRsaTransport,
     signature: signatureKind(capabilities),
   };

@@ -13,7 +13,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { exportBaseName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
 import { fingerprintFromId } from './known-certificates.ts';
@@ -75,7 +75,7 @@ function findExportableKey({ models, keys }: ServiceDeps, id: string): Exportabl
       owner: addresses.join(', '),
       async exportFile(password) {
         const leaf = readCertificate(fromBase64Url(certificate.facts.der));
-        const authorities = knownIssuerChain(models, leaf).map(({ der }) => der);
+        const authorities = getKnownIssuerChain(models, leaf).map(({ der }) => der);
         const friendlyName = addresses[0] ?? certificate.facts.subject;
         const bytes = await keys.exportPkcs12({
           keys: [{ keyId, certificates: [leaf.der], friendlyName }],

@@ -9,6 +9,7 @@ import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';
 import { loadOpenPgpKeys, loadOpenPgpRenewal } from './lazy-openpgp.ts';
 
+const KEY_ID_CHARS = 16;
 const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
   unspecified: 'unspecified',
   keyCompromise: 'compromised',
@@ -86,7 +87,7 @@ export async function exportRevocation(
   await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, actor);
   const { armourKeys } = await loadOpenPgpKeys();
   return {
-    fileName: `${fingerprint.slice(-16)}.revocation.asc`,
+    fileName: `${fingerprint.slice(-KEY_ID_CHARS)}.revocation.asc`,
     mediaType: 'application/pgp-keys',
     bytes: armourKeys([revocation]),
   };

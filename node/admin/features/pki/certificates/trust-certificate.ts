@@ -25,7 +25,7 @@ export async function trustCertificate(
   if (trust === 'trusted' && isDistrustedRoot(deps.models.publicRoots.store, publicKeySha256)) {
     throw new AdminRefusal('not-allowed', 'certificates.distrustedRoot');
   }
-  if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.anchor(sha256))) {
+  if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.findAnchor(sha256))) {
     const command =
       trust === 'trusted'
         ? ({ type: 'AddTrustAnchor', sha256, der, subject, notAfter, isCa: true } as const)
@@ -77,5 +77,6 @@ export async function trustPartnerKey(
   const certified = await certifyKey(publicKey, certifier, certification, actor.atMs);
   const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
   const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;
+  // The step name is part of the stored request ID; this step records the certification.
   await perform(deps, partnerKeyDecider, stream, command, metaForStep(actor, 'word'));
 }

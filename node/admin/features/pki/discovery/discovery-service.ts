@@ -11,7 +11,12 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { effectiveNowMs, perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { dnssecLines, documentUrl, formatKeyDocument, pointerLine } from '#node/pki/discovery/locations.ts';
+import {
+  documentUrl,
+  formatDnssecLines,
+  formatKeyDocument,
+  formatPointerLine,
+} from '#node/pki/discovery/locations.ts';
 import { type ChannelResult, type DomainLookup, lookUpDomain } from '#node/pki/discovery/look-up-domain.ts';
 import { recordLookup } from '#node/pki/discovery/record-lookup.ts';
 import { checkDomainKey, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
@@ -107,8 +112,8 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
       ...toStatementRow(issued, signers[0]?.publicKey ?? '', keys),
       url: documentUrl(domain),
       document: formatKeyDocument(publication),
-      httpsRecord: pointerLine(domain),
-      dnssecRecords: dnssecLines(domain, publication),
+      httpsRecord: formatPointerLine(domain),
+      dnssecRecords: formatDnssecLines(domain, publication),
     };
   }
 

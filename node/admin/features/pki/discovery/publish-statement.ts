@@ -10,14 +10,14 @@ import {
   domainPublicationStream,
   type StatementSigner,
 } from '#domain/pki/discovery/domain-publication.ts';
-import { SIGNATURES_MAX, statementBody, withSignatures } from '#domain/pki/discovery/statement.ts';
+import { formatStatementBody, SIGNATURES_MAX, withSignatures } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { getMinimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { generateKey } from '#node/pki/ca/generate-key.ts';
 import { sha256Hex } from '#node/pki/discovery/locations.ts';
 import { toOpenPgpDomainKey, toSmimeDomainKey } from '#node/pki/discovery/verify-statement.ts';
@@ -34,7 +34,7 @@ const RETRY_MS = 10 * MINUTE_MS;
 /** The keys that the domain would publish now. */
 async function loadCurrentKeys({ models, nowMs }: ServiceDeps, domain: string): Promise<DomainKey[]> {
   const address = domainKeysAddress(domain);
-  const smime = currentSmimeKeys(models, address, nowMs(), 0);
+  const smime = selectCurrentSmimeKeys(models, address, nowMs(), 0);
   const certificate = smime && models.certificates.get(smime.encryption.certificate);
   const key = models.ownKeys.get(models.users.findEnrolled(address)?.openPgp?.keyId ?? '');
   const openPgp =
@@ -88,17 +88,22 @@ async function recordStatement(
   };
   if (current && !newSigningKey && isDeepStrictEqual(computeDigests(keys), computeDigests(current.keys)))
     return;
-  const added = !current || newSigningKey ? [await createSigner(deps, domain, actor)] : [];
-  const signers = [...added, ...(current?.signers ?? [])].slice(0, SIGNATURES_MAX);
-  const follows = current?.issued ?? 0;
-  const issued = Math.max(Math.floor(actor.atMs / 1000), follows + 1);
-  const body = statementBody({ domain, issued, signer: signers[0]!.publicKey, ...computeDigests(keys) });
+  const newSigners = !current || newSigningKey ? [await createSigner(deps, domain, actor)] : [];
+  const signers = [...newSigners, ...(current?.signers ?? [])].slice(0, SIGNATURES_MAX);
+  const expectedIssued = current?.issued ?? 0;
+  const issued = Math.max(Math.floor(actor.atMs / 1000), expectedIssued + 1);
+  const body = formatStatementBody({
+    domain,
+    issued,
+    signer: signers[0]!.publicKey,
+    ...computeDigests(keys),
+  });
   const signatures = signers.map(async ({ keyId, publicKey: signer }) => {
     const value = await deps.keys.sign({ keyId, scheme: { scheme: 'ed25519' }, tbs: Buffer.from(body) });
     return { signer, value: Buffer.from(value).toString('base64') };
   });
   const publication = { text: withSignatures(body, await Promise.all(signatures)), issued, keys, signers };
-  const command = { type: 'PublishStatement', publication, follows } as const;
+  const command = { type: 'PublishStatement', publication, expectedIssued } as const;
   await perform(deps, domainPublicationDecider, domainPublicationStream(domain), command, actor);
 }
 
@@ -122,7 +127,7 @@ export function createPublicationUpdater(
   function describeKeyState(domain: string): string {
     const address = domainKeysAddress(domain);
     const key = models.ownKeys.get(models.users.findEnrolled(address)?.openPgp?.keyId ?? '');
-    const certificate = currentSmimeKeys(models, address, nowMs(), 0)?.encryption.certificate;
+    const certificate = selectCurrentSmimeKeys(models, address, nowMs(), 0)?.encryption.certificate;
     return [models.users.findDomain(address) !== null, certificate, key?.status, key?.facts.publicKey].join();
   }
 

@@ -16,7 +16,7 @@ export interface SharedKey {
   /** The certificate or key ID: `smime/…` or `openpgp/…`. */
   readonly id: string;
   readonly technology: 'smime' | 'openpgp';
-  /** Null if it never expires. */
+  /** When it expires; null if it never does. */
   readonly endsAtMs: number | null;
 }
 
@@ -65,7 +65,7 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
         await renewOwnKey(deps, current.fingerprint, actor);
         return [`openpgp/${current.fingerprint}`];
       }
-      return createKeys(deps, { address, technology, isAnew: true }, actor);
+      return createKeys(deps, { address, technology, forceReissue: true }, actor);
     },
     /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
     async retire({ domain }: { domain: string }, actor: Actor) {

@@ -55,7 +55,7 @@ interface HsmKey {
 
 export type HandleReconciler = ReturnType<typeof createHandleReconciler>;
 
-type Outcome = 'kept' | keyof HandleCheckResult;
+type Outcome = 'unchanged' | keyof HandleCheckResult;
 
 export function createHandleReconciler({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
   const backoffByKey = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
@@ -70,9 +70,9 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
 
   async function findOrCopy({ keyId, isCopyable }: HsmKey): Promise<HsmKeyTestResult> {
     const result = await keys.testHsmKey({ keyId });
-    if (result.kind !== 'lacking' || !isCopyable) return result;
+    if (result.kind !== 'missing' || !isCopyable) return result;
     try {
-      return { kind: 'proved', uri: (await keys.copyToHsm({ keyId })).uri };
+      return { kind: 'verified', uri: (await keys.copyToHsm({ keyId })).uri };
     } catch (error) {
       // The token may be full or write-protected. It has just responded, so the key still counts as missing.
       if (errorCode(error) === null) throw error;
@@ -85,7 +85,7 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     const result = await findOrCopy(key);
     const recordedUri = resident[gateway];
     const at = nowMs();
-    if (result.kind === 'proved') {
+    if (result.kind === 'verified') {
       const { uri } = result;
       if (uri !== recordedUri)
         await recordCommand(
@@ -94,10 +94,11 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
           'its security module has this key',
         );
       backoffByKey.delete(keyId);
-      return uri === recordedUri ? 'kept' : 'added';
+      return uri === recordedUri ? 'unchanged' : 'added';
     }
-    if (recordedUri !== undefined && result.kind === 'unproved') return 'kept';
-    const waitMs = Math.min(2 * (backoffByKey.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
+    if (recordedUri !== undefined && result.kind === 'unverified') return 'unchanged';
+    const previousWaitMs = backoffByKey.get(keyId)?.waitMs;
+    const waitMs = previousWaitMs === undefined ? RETRY_MS_MIN : Math.min(2 * previousWaitMs, RETRY_MS_MAX);
     backoffByKey.set(keyId, { atMs: at, waitMs });
     if (recordedUri === undefined) return 'lacking';
     await recordCommand(
@@ -120,7 +121,7 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
     newestCheckedAtMs = nowMs();
     if (nowMs() >= allCheckedAtMs + RETRY_MS_MAX) return true;
     const result = await keys.testHsmKey({ keyId: newest.keyId });
-    return result.kind === 'proved' ? result.uri !== newest.resident[gateway] : result.kind === 'lacking';
+    return result.kind === 'verified' ? result.uri !== newest.resident[gateway] : result.kind === 'missing';
   }
 
   return {
@@ -148,7 +149,7 @@ export function createHandleReconciler({ ledger, keys, models }: HandleDeps, now
         }
         try {
           const outcome = await reconcile(key, node);
-          if (outcome !== 'kept') counts[outcome] += 1;
+          if (outcome !== 'unchanged') counts[outcome] += 1;
           consecutiveFailures = 0;
         } catch (error) {
           failures.push(error);

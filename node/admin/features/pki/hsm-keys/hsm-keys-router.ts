@@ -23,9 +23,9 @@ const irreversibleChange = change({
 });
 
 export const hsmKeysRouter = router({
-  read: readAuthorities.query(({ ctx }) => ctx.services.residentKeys.read()),
+  read: readAuthorities.query(({ ctx }) => ctx.services.hsmKeys.read()),
   find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
-    ctx.services.residentKeys.find(),
+    ctx.services.hsmKeys.find(),
   ),
   plan: read({ access: 'authorities', scope: 'gateway', discloses: 'nothing', past: false })
     .input(
@@ -35,14 +35,14 @@ export const hsmKeysRouter = router({
         force,
       }),
     )
-    .query(({ ctx, input }) => ctx.services.residentKeys.plan(input)),
+    .query(({ ctx, input }) => ctx.services.hsmKeys.plan(input)),
   importKeys: irreversibleChange
     .input(z.strictObject({ keyIds, reason }))
-    .mutation(forwardTo((services) => services.residentKeys.importKeys)),
+    .mutation(forwardTo((services) => services.hsmKeys.importKeys)),
   eraseCopies: irreversibleChange
     .input(z.strictObject({ keyIds, force, reason }))
-    .mutation(forwardTo((services) => services.residentKeys.eraseCopies)),
+    .mutation(forwardTo((services) => services.hsmKeys.eraseCopies)),
   choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(storagePolicySchema)
-    .mutation(forwardTo((services) => services.residentKeys.choose)),
+    .mutation(forwardTo((services) => services.hsmKeys.choose)),
 });

@@ -66,7 +66,7 @@ export interface HsmKeysOverview {
 }
 
 /** The mechanisms for the primary key and the subkey. Without X25519, the subkey of a Curve25519 key is RSA. */
-function openPgpUses(algorithm: HsmOpenPgpAlgorithm | undefined): HsmUse[] {
+function listOpenPgpMechanisms(algorithm: HsmOpenPgpAlgorithm | undefined): HsmUse[] {
   if (algorithm === 'curve25519') return ['ed25519-sign', 'rsa-decrypt'];
   return algorithm?.startsWith('rsa') ? ['rsa-sign', 'rsa-decrypt'] : ['ecdsa-sign', 'ecdh'];
 }
@@ -89,7 +89,7 @@ export function describeMissingCapability(
     { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: 'hsm.keepInLog' },
     {
       kind: 'openpgp',
-      uses: openPgpUses(storageChoice.openpgp),
+      uses: listOpenPgpMechanisms(storageChoice.openpgp),
       advice: 'hsm.changeAlgorithm',
     },
   ] as const;

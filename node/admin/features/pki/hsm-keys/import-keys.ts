@@ -203,9 +203,9 @@ export function findSealedCopies(models: Models): Map<OwnKey, OwnKey> {
 interface DataKey {
   readonly subject: string;
   /** All the records that it seals. */
-  readonly sealed: readonly OwnKey[];
+  readonly sealedKeys: readonly OwnKey[];
   /** The HSM keys that replace them. */
-  readonly inHsm: readonly OwnKey[];
+  readonly hsmKeys: readonly OwnKey[];
   readonly problem: Note | null;
 }
 
@@ -222,7 +222,7 @@ async function findDataKeys(
 ): Promise<DataKey[]> {
   const { node: self } = await deps.ledger.identity();
   const { tokens } = await loadState(deps.ledger, keyStoreDecider, KEY_STORE_STREAM);
-  const required = gateways.filter(
+  const requiredGateways = gateways.filter(
     ({ node }) => node === self || (!force && tokens.some((token) => token.node === node)),
   );
   const copies = findSealedCopies(deps.models);
@@ -232,22 +232,24 @@ async function findDataKeys(
       .filter((pair) => pair.some((key) => selectedSet.has(key)))
       .map(([key]) => key.facts.secret!.subject),
   );
-  const withSecret = [...deps.models.ownKeys.all()].filter(({ facts }) => hasSealedCopy(facts));
-  const bySubject = Map.groupBy(withSecret, ({ facts }) => facts.secret!.subject);
-  const inSoftware = Map.groupBy(
-    withSecret.filter((key) => !copies.has(key)),
+  const keysWithSealedCopy = [...deps.models.ownKeys.all()].filter(({ facts }) => hasSealedCopy(facts));
+  const bySubject = Map.groupBy(keysWithSealedCopy, ({ facts }) => facts.secret!.subject);
+  const softwareKeysByIdentity = Map.groupBy(
+    keysWithSealedCopy.filter((key) => !copies.has(key)),
     keyIdentity,
   );
   return [...subjects].map((subject) => {
-    const sealed = bySubject.get(subject) ?? [];
-    const inHsm = [...new Set(sealed.flatMap((key) => copies.get(key) ?? []))];
-    const softwareKey = sealed.flatMap((key) => inSoftware.get(keyIdentity(key)) ?? [])[0];
-    const gatewayWithoutKey = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
+    const sealedKeys = bySubject.get(subject) ?? [];
+    const hsmKeys = [...new Set(sealedKeys.flatMap((key) => copies.get(key) ?? []))];
+    const softwareKey = sealedKeys.flatMap((key) => softwareKeysByIdentity.get(keyIdentity(key)) ?? [])[0];
+    const gatewayWithoutKey = requiredGateways.find(({ node }) =>
+      hsmKeys.some(({ facts }) => !facts.resident?.[node]),
+    );
     let problem: Note | null = null;
     if (softwareKey) problem = keyNote('erasedTogether', { id: softwareKey.facts.keyId });
     else if (gatewayWithoutKey?.name) problem = keyNote('missingThere', { name: gatewayWithoutKey.name });
     else if (gatewayWithoutKey) problem = keyNote('missingHere');
-    return { subject, sealed, inHsm, problem };
+    return { subject, sealedKeys, hsmKeys, problem };
   });
 }
 
@@ -280,23 +282,23 @@ export async function eraseCopies(
 /** One row for each key. A renewed OpenPGP key can have copies under several data keys. */
 function toRows(dataKeys: readonly DataKey[]): HsmImportRow[] {
   const problems = new Map<OwnKey, Note | null>();
-  for (const { inHsm, problem } of dataKeys)
-    for (const key of inHsm) problems.set(key, problems.get(key) ?? problem);
+  for (const { hsmKeys, problem } of dataKeys)
+    for (const key of hsmKeys) problems.set(key, problems.get(key) ?? problem);
   return [...problems].map(([key, problem]) => toRow(key, problem));
 }
 
 async function eraseSealedCopies(
   deps: ServiceDeps,
-  { subject, sealed, inHsm }: DataKey,
+  { subject, sealedKeys, hsmKeys }: DataKey,
   actor: Actor,
 ): Promise<Note | null> {
-  for (const { facts } of inHsm) {
+  for (const { facts } of hsmKeys) {
     const { kind } = await deps.keys.testHsmKey({ keyId: facts.keyId }).catch((error: Error) => {
       throw new AdminRefusal('unavailable', 'hsm.erasureStopped', { detail: error.message });
     });
-    if (kind !== 'proved') return keyNote('notWorking', { id: facts.keyId });
+    if (kind !== 'verified') return keyNote('notWorking', { id: facts.keyId });
   }
-  const keyIds = sealed.map(({ facts }) => facts.keyId);
+  const keyIds = sealedKeys.map(({ facts }) => facts.keyId);
   // Erase first, so that the log never reports an erasure that was interrupted.
   await deps.keys.eraseDataKey({ subject, keyIds }).catch(throwRefusal);
   for (const keyId of keyIds)

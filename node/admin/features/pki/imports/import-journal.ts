@@ -55,8 +55,8 @@ export interface ImportJournal {
   /** SHA-256 of the file. */
   readonly file: string;
   /** The entries of the file at this index in the ZIP; null if it is still to be imported or was rejected. */
-  done(at: number, name: string): readonly JobEntry[] | null;
-  add(at: number, entries: readonly JobEntry[]): void;
+  getCompletedEntries(index: number, name: string): readonly JobEntry[] | null;
+  add(index: number, entries: readonly JobEntry[]): void;
   /** Call when the import is complete. */
   remove(): void;
 }
@@ -82,8 +82,8 @@ export function openJournal(
     rmSync(join(folder, staleName), { force: true });
   return {
     file,
-    done(at, name) {
-      const entries = files.get(at);
+    getCompletedEntries(index, name) {
+      const entries = files.get(index);
       // Retry rejected files, since the password may be correct now. Opening a nested ZIP then shifts the indexes.
       return entries?.every((entry) => entry.outcome !== 'refused' && entry.file === name) ? entries : null;
     },
@@ -110,7 +110,7 @@ export function expireImports(folder: string, nowMs: number): void {
 }
 
 /** Deletes the reports that name an erased address. Their imports start from the beginning if they are repeated. */
-export function forgetImports(folder: string, scrub: RecordScrubber): void {
+export function deleteImportsWithErasedData(folder: string, scrub: RecordScrubber): void {
   for (const path of listJournals(folder).map((name) => join(folder, name))) {
     const journal = readJournal(path);
     if (journal && scrub(JSON.stringify(journal), journal.header.startedAtMs) !== null)

@@ -4,7 +4,7 @@ import { currentPassword, pdfPairStream, wildcardSender } from '#domain/partners
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { importPassword, type PairName, readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import { importPassword, type PairId, readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { JobEntry } from './imports-types.ts';
 import type { PasswordRow } from './pdf-password-table.ts';
@@ -47,19 +47,19 @@ export function createPdfPasswordImporter(
       : '';
   }
 
-  function buildNote({ sender, recipient, password, isAssumed }: PasswordRow, pair: PairName): string {
+  function buildNote({ sender, recipient, password, hasGuessedEncoding }: PasswordRow, pair: PairId): string {
     const { chosenCharactersMin: charactersMin, encryption, passwordPer } = pdf.policy;
     const isWeak = validateChosenPassword(password, { charactersMin, encryption }, [recipient]) !== null;
-    const otherSenders = (
-      sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : []
-    )
+    const recipientPairs =
+      sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : [];
+    const otherSenders = recipientPairs
       .map((other) => other.sender)
       .filter(
         (address) =>
           users.findDomain(address) && wildcardSender(users.findOrganisation(address) ?? '') === pair.sender,
       );
     const notes = [
-      isAssumed && ASSUMED_ENCODING_NOTE,
+      hasGuessedEncoding && ASSUMED_ENCODING_NOTE,
       isWeak && 'The password is weaker than the PDF policy allows for new ones.',
       otherSenders.length > 0 &&
         `These senders keep their own password for this recipient: ${otherSenders.join(', ')}.`,

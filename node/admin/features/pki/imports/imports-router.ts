@@ -3,7 +3,7 @@
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { KEYS_OR_TRUST, mayChange, requireArea } from '#node/admin/features/pki/certificates/key-access.ts';
-import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, needsConfirmationError } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
@@ -32,7 +32,7 @@ function requireAccess(ctx: AdminContext, content: ImportContent): void {
     });
   const { session } = caller;
   if (content === 'pdf-passwords' && session?.confirmsDangerous && !session.isRecent)
-    throw needsConfirmation();
+    throw needsConfirmationError();
 }
 
 type StartInput = {
@@ -46,14 +46,14 @@ type StartInput = {
 
 /** Each attempt uploads the file under a new ID, so the approval is for the file's content. */
 const importExposure = exposure<StartInput>('change-keys', {
-  when: ({ look }) => !look,
-  binds: ({ id, fileName, content, domainsBase64 }, { imports }, actor) => ({
+  when: ({ look: isPreview }) => !isPreview,
+  approvalScope: ({ id, fileName, content, domainsBase64 }, { imports }, actor) => ({
     fileName,
     content,
     domainsBase64,
     ...imports.freeze({ id }, actor),
   }),
-  shows({ id, fileName, content, domainsBase64 }, { imports }, actor) {
+  describe({ id, fileName, content, domainsBase64 }, { imports }, actor) {
     const { bytes, sha256 } = imports.freeze({ id }, actor);
     const domains = Buffer.from(domainsBase64, 'base64').toString().split(/\r?\n/).filter(Boolean);
     // Passwords could be guessed from the digest of their table.

@@ -80,8 +80,8 @@ export type ImportsService = ReturnType<typeof importsService>;
 export function importsService(deps: ServiceDeps) {
   const jobs = new Map<string, Job>();
   const folder = join(deps.layout.web, 'imports');
-  const running = new Set<string>(); // SHA-256 of each running import's file.
-  const frozen = new Map<string, { readonly bytes: number; readonly sha256: string }>();
+  const runningFileHashes = new Set<string>(); // SHA-256 of each running import's file.
+  const frozenUploads = new Map<string, { readonly bytes: number; readonly sha256: string }>();
   const importLock = new Lock();
 
   /** A report may name someone who has since been erased. */
@@ -123,7 +123,7 @@ export function importsService(deps: ServiceDeps) {
       const journal = isPreview
         ? null
         : openJournal(folder, bytes, { fileName, startedAtMs: actor.atMs, options });
-      if (journal) running.add(journal.file);
+      if (journal) runningFileHashes.add(journal.file);
       try {
         for await (const file of iterateFiles()) {
           const passwords = [...new Set([...findPasswords(file.name), password, zipPassword, ''])];
@@ -131,7 +131,7 @@ export function importsService(deps: ServiceDeps) {
             content === 'domain-keys'
               ? { domains: byFile.get(file.name) ?? [] }
               : { trustsRoots: content === 'trusted-cas', onlyAuthorities };
-          const completed = journal?.done(job.files, file.name);
+          const completed = journal?.getCompletedEntries(job.files, file.name);
           const entries =
             completed ?? (await importWithPasswords(deps, file, passwords, purpose, actor, isPreview));
           if (completed) job.filesBefore += 1;
@@ -142,7 +142,7 @@ export function importsService(deps: ServiceDeps) {
         for (const { name, note } of problems) job.entries.push(refusedEntry(name, note));
         journal?.remove();
       } finally {
-        if (journal) running.delete(journal.file);
+        if (journal) runningFileHashes.delete(journal.file);
       }
     };
   }
@@ -169,7 +169,7 @@ export function importsService(deps: ServiceDeps) {
       { id, offset, bytes }: { id: string; offset: number; bytes: Uint8Array },
       actor: Actor,
     ): Promise<{ receivedBytes: number }> {
-      if (frozen.has(id)) throw new AdminRefusal('conflict', 'imports.uploadComplete');
+      if (frozenUploads.has(id)) throw new AdminRefusal('conflict', 'imports.uploadComplete');
       if (offset === 0 && !jobs.has(id)) {
         evictJobs(jobs);
         const counts = { receivedBytes: 0, files: 0, filesBefore: 0 };
@@ -193,8 +193,8 @@ export function importsService(deps: ServiceDeps) {
     freeze({ id }: { id: string }, actor: Actor): { readonly bytes: number; readonly sha256: string } {
       const { owner, chunks, receivedBytes } = requireJob(id);
       if (owner !== actor.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
-      const file = frozen.get(id) ?? { bytes: receivedBytes, sha256: sha256(Buffer.concat(chunks)) };
-      frozen.set(id, file);
+      const file = frozenUploads.get(id) ?? { bytes: receivedBytes, sha256: sha256(Buffer.concat(chunks)) };
+      frozenUploads.set(id, file);
       return file;
     },
     async start(request: StartRequest, actor: Actor) {
@@ -232,7 +232,7 @@ export function importsService(deps: ServiceDeps) {
     },
     /** Most recent first. */
     unfinished: async (): Promise<readonly UnfinishedImport[]> =>
-      listInterruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
+      listInterruptedImports(folder, Date.now()).filter(({ file }) => !runningFileHashes.has(file)),
     /** All entries as CSV. */
     report: async ({ id }: { id: string }) => toCsv(requireJob(id).entries),
   };

@@ -14,7 +14,7 @@ export interface PasswordRow {
   readonly organisation: string;
   readonly password: string;
   /** The password has characters that depend on the file's code page, which was guessed. */
-  readonly isAssumed: boolean;
+  readonly hasGuessedEncoding: boolean;
   /** Why the row cannot be used; otherwise empty. */
   readonly problem: string;
 }
@@ -27,6 +27,9 @@ const HEADINGS = {
   organisation: /^organi[sz]ati(?:on|e)$/i,
 };
 type Columns = Record<keyof typeof HEADINGS, number>;
+
+/** For a table without a heading. -1 marks a missing column. */
+const DEFAULT_COLUMNS: Columns = { recipient: 0, password: 1, sender: -1, organisation: -1 };
 
 const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
 
@@ -42,16 +45,11 @@ export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
     .some(({ cells }) => cells.some((cell) => parseAddressCell(cell)));
   if (skipsData || (!heading && tableRows.some(({ cells }) => cells.slice(2).join('') !== '')))
     throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const columns = (heading && findColumns(heading)) ?? {
-    recipient: 0,
-    password: 1,
-    sender: -1,
-    organisation: -1,
-  };
+  const columns = (heading && findColumns(heading)) ?? DEFAULT_COLUMNS;
   const rows = tableRows
     .slice(start + 1)
     .map((row) => readRow(row, columns, heading?.cells.length ?? 2))
-    .map((row) => ({ ...row, isAssumed: isAssumed && /[^ -~]/.test(row.password) }));
+    .map((row) => ({ ...row, hasGuessedEncoding: isAssumed && /[^ -~]/.test(row.password) }));
   if (rows.length === 0) throw new AdminRefusal('malformed', 'imports.noPasswords');
   const pairKey = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
   const byPair = Map.groupBy(rows, pairKey);
@@ -64,15 +62,15 @@ export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
 }
 
 function findColumns({ cells }: TableRow): Columns | null {
-  const find = (pattern: RegExp): number[] =>
+  const findMatchingColumns = (pattern: RegExp): number[] =>
     cells.flatMap((cell, index) => (pattern.test(cell.trim().normalize('NFC')) ? [index] : []));
-  const recipient = find(HEADINGS.recipient);
-  const password = find(HEADINGS.password);
+  const recipient = findMatchingColumns(HEADINGS.recipient);
+  const password = findMatchingColumns(HEADINGS.password);
   if (recipient.length === 0 || password.length === 0) return null;
   if (recipient.length + password.length > 2)
     throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const sender = find(HEADINGS.sender)[0] ?? -1;
-  const organisation = find(HEADINGS.organisation)[0] ?? -1;
+  const sender = findMatchingColumns(HEADINGS.sender)[0] ?? -1;
+  const organisation = findMatchingColumns(HEADINGS.organisation)[0] ?? -1;
   return { recipient: recipient[0]!, password: password[0]!, sender, organisation };
 }
 
@@ -81,7 +79,11 @@ function parseAddressCell(cell: string): string {
   return parsed.ok ? addressKey(parsed.address.text) : '';
 }
 
-function readRow({ line, cells }: TableRow, columns: Columns, width: number): Omit<PasswordRow, 'isAssumed'> {
+function readRow(
+  { line, cells }: TableRow,
+  columns: Columns,
+  width: number,
+): Omit<PasswordRow, 'hasGuessedEncoding'> {
   const cell = (name: keyof Columns): string => cells[columns[name]] ?? '';
   const row = {
     line,

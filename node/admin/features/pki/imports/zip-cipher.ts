@@ -32,6 +32,7 @@ export const decryptEntry = async (
     : decryptZipCrypto(entry, raw, password);
 
 const AES_KEY_BYTES: Readonly<Record<number, number>> = { 1: 16, 2: 24, 3: 32 };
+const PBKDF2_ITERATIONS = 1000;
 const VERIFIER_BYTES = 2;
 const MAC_BYTES = 10;
 const BLOCK_BYTES = 16;
@@ -45,7 +46,13 @@ async function decryptAes(entry: Entry, raw: Buffer, password: Buffer): Promise<
   const start = saltBytes + VERIFIER_BYTES;
   if (raw.length < start + MAC_BYTES) return null;
   const salt = raw.subarray(0, saltBytes);
-  const keys = await promisify(pbkdf2)(password, salt, 1000, 2 * keyBytes + VERIFIER_BYTES, 'sha1');
+  const keys = await promisify(pbkdf2)(
+    password,
+    salt,
+    PBKDF2_ITERATIONS,
+    2 * keyBytes + VERIFIER_BYTES,
+    'sha1',
+  );
   if (!keys.subarray(2 * keyBytes).equals(raw.subarray(saltBytes, start))) return null;
   const encrypted = raw.subarray(start, -MAC_BYTES);
   const mac = createHmac('sha1', keys.subarray(keyBytes, 2 * keyBytes))
@@ -99,7 +106,7 @@ function decryptZipCrypto(entry: Entry, raw: Buffer, password: Buffer): Decrypte
 /** The upper halves of the Western European code pages. */
 const CODE_PAGES = [
   new TextDecoder('windows-1252').decode(Uint8Array.from({ length: 128 }, (_, index) => 128 + index)),
-  'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0', // 850
+  'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0', // Code page 850.
 ];
 
 /** The format does not specify an encoding for passwords. Linux and macOS use UTF-8, and Windows programs a code page. */

@@ -34,6 +34,7 @@ interface Budget {
   bytes: number;
 }
 
+/** Checks for "PK", followed by the marker of a local file header or of an empty archive. */
 export const isZip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x50 && bytes[1] === 0x4b && (bytes[2] === 3 || bytes[2] === 5);
 

@@ -9,7 +9,7 @@ export function keySearchAlerts({ models, layout }: Pick<ServiceDeps, 'models' |
   return (nowMs) => {
     if (!models.keySearch.search.sources.some(({ kind }) => kind === 'wkd')) return [];
     const { refused } = readWkdHistory(layout);
-    const isCurrent = refused.some(([, atMs]) => nowMs - atMs < DAY_MS);
-    return isCurrent ? [createAlert('amber', 'wkd-blocked', {})] : [];
+    const hasRecentRefusal = refused.some(([, atMs]) => nowMs - atMs < DAY_MS);
+    return hasRecentRefusal ? [createAlert('amber', 'wkd-blocked', {})] : [];
   };
 }

@@ -96,7 +96,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
       const [entry] = report.entries;
       if (entry) foundKeys.push({ entry, base64: Buffer.from(bytes).toString('base64') });
     }
-    return { source: source.name, problem: response.incomplete ?? '', keys: foundKeys };
+    return { source: source.name, problem: response.incompleteReason ?? '', keys: foundKeys };
   }
 
   return {

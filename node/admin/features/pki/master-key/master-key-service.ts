@@ -101,7 +101,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
         }),
         surplus: findStaleTokenTrust(state, nodes).map((trust) => ({
           gateway: gatewayName(trust.node),
-          sha256: wrappingKeyFingerprint(trust.of),
+          sha256: wrappingKeyFingerprint(trust.peer),
         })),
         missing: missing.map((prerequisite) => ({
           gateway: gatewayName(prerequisite.node),
@@ -111,7 +111,10 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           }),
           trust:
             prerequisite.missing === 'trust'
-              ? { gateway: gatewayName(prerequisite.of), key: findToken(prerequisite.of)?.wrappingKey ?? '' }
+              ? {
+                  gateway: gatewayName(prerequisite.peer),
+                  key: findToken(prerequisite.peer)?.wrappingKey ?? '',
+                }
               : null,
         })),
       };

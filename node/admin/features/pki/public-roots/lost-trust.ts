@@ -7,7 +7,7 @@ import {
   type RootList,
 } from '#domain/pki/certificates/public-roots.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -41,8 +41,8 @@ function countDifference(models: ReadModels, before: PublicRoots, after: PublicR
 
   function losesTrust({ facts }: KnownCertificate): boolean {
     const leaf = readCertificateCached(fromBase64Url(facts.der));
-    const chain = [leaf, ...knownIssuerChain(models, leaf)];
-    if (chain.some(({ sha256 }) => authorities.anchor(sha256)?.status === 'trusted')) return false;
+    const chain = [leaf, ...getKnownIssuerChain(models, leaf)];
+    if (chain.some(({ sha256 }) => authorities.findAnchor(sha256)?.status === 'trusted')) return false;
     const isTrustedIn = (store: PublicRoots): boolean =>
       publicTrustStatus({ certificates, publicRoots: { store } }, chain) === 'trusted';
     return isTrustedIn(before) && !isTrustedIn(after);

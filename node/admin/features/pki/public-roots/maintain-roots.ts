@@ -77,21 +77,21 @@ export function createRootMaintenance(
   const currentSourceKey = (): string => `${scheduledUrl()} ${currentStore().origin?.asOf}`;
   const currentFailure = () => (failure?.sourceKey === currentSourceKey() ? failure : null);
 
-  let losses = { version: -1, untilMs: 0, count: 0 };
+  let lostTrustCache = { version: -1, untilMs: 0, count: 0 };
 
   /** The number of external users' certificates that recent updates have left untrusted. */
-  function countLosses(atMs: number): number {
+  function countRecentlyUntrusted(atMs: number): number {
     const { version } = currentStore();
-    if (losses.version !== version || atMs >= losses.untilMs)
-      losses = {
+    if (lostTrustCache.version !== version || atMs >= lostTrustCache.untilMs)
+      lostTrustCache = {
         version,
         untilMs: atMs + RECOUNT_MS,
         count: countLostTrust(models, atMs - REMOVAL_ALERT_MS, atMs),
       };
-    return losses.count;
+    return lostTrustCache.count;
   }
 
-  async function apply(list: RootList, force: boolean, reason: string) {
+  async function applyList(list: RootList, force: boolean, reason: string) {
     const at = nowMs();
     const lostCount = purpose === 'smime' ? countLosingTrust(models, list, at) : 0;
     const result = await executeCommand(
@@ -125,10 +125,10 @@ export function createRootMaintenance(
       if (scheduledUrl() !== url) return; // Changed during the download.
       // The first download, too, is compared with a known list.
       if (currentStore().origin === null) {
-        await apply(await loadShippedList(purpose), false, 'first list');
+        await applyList(await loadShippedList(purpose), false, 'first list');
         await deps.waitForCatchUp();
       }
-      const result = await apply(await markForApproval(models, purpose, list), false, 'scheduled update');
+      const result = await applyList(await markForApproval(models, purpose, list), false, 'scheduled update');
       downloadAtMs = nowMs() + DAY_MS;
       if (result.kind === 'refused')
         recordFailure('The downloaded list looks truncated or outdated.', nowMs());
@@ -147,7 +147,7 @@ export function createRootMaintenance(
       return;
     }
     const shipped = origin && (await findShippedUpdate(models, purpose));
-    if (shipped) await apply(shipped, true, 'software upgrade');
+    if (shipped) await applyList(shipped, true, 'software upgrade');
     const url = scheduledUrl();
     if (deps.mayDownload && url !== null && nowMs() >= downloadAtMs) await download(url);
   }
@@ -164,7 +164,7 @@ export function createRootMaintenance(
     const isStale = atMs > Math.max(asOf + STALE_MS, enabledAt + GRACE_MS);
     const days = Math.floor((atMs - asOf) / DAY_MS);
     const { reason = '', alertAtMs = Infinity } = currentFailure() ?? {};
-    const lostCount = purpose === 'smime' ? countLosses(atMs) : 0;
+    const lostCount = purpose === 'smime' ? countRecentlyUntrusted(atMs) : 0;
     return [
       ...(lostCount > 0 ? [createAlert('amber', 'public-roots-removed', { number: lostCount })] : []),
       ...(isStale ? [createAlert('amber', `${prefix}-stale`, { days })] : []),

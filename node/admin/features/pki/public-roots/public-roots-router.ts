@@ -55,6 +55,7 @@ export const publicRootsRouter = router({
             .optional(),
           dryRun: z.boolean().default(false),
           force: z.boolean().default(false),
+          /** The digest from a dry run, to apply exactly the list that was previewed. */
           expected: line(64).optional(),
           reason: optionalReason,
         })
@@ -70,6 +71,7 @@ export const publicRootsRouter = router({
       z.strictObject({
         id: line(100).min(4),
         trust: z.enum(['trusted', 'distrusted']),
+        /** Leaves the same CA in the other list unchanged. */
         only: z.boolean().optional(),
         reason,
       }),

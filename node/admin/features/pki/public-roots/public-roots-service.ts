@@ -233,7 +233,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const store = await loadEffectiveStore(models, purpose);
       const content = list.roots.map(({ sha256, distrustAfter }) => `${sha256} ${distrustAfter}`).sort();
       const digest = createHash('sha256').update(content.join()).digest('hex');
-      if ((request.expected ?? digest) !== digest)
+      if (request.expected !== undefined && request.expected !== digest)
         throw new AdminRefusal('conflict', 'roots.changedSincePreview');
       const concerns = findListConcerns(store, list);
       const losingTrust = purpose === 'smime' ? countLosingTrust(models, list, nowMs()) : 0;
@@ -273,7 +273,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       for (const certificate of imported) {
         if (
           trust === 'distrusted' &&
-          models.authorities.anchor(certificate.facts.sha256)?.status === 'trusted'
+          models.authorities.findAnchor(certificate.facts.sha256)?.status === 'trusted'
         )
           await trustCertificate(deps, certificate, trust, {
             ...actor,

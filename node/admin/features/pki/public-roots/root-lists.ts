@@ -33,8 +33,8 @@ export function parseRoots(entries: readonly ListEntry[], purpose: RootPurpose):
     if (!isCa(certificate) && !isVersion1Root) throw malformedAt(line, refusalText('roots.notCa'));
     if (roots.has(sha256) && roots.get(sha256)?.distrustAfter !== distrustAfter)
       throw malformedAt(line, refusalText('roots.listedTwice'));
-    const names = { sha256, subject: formatDn(certificate.subject), publicKeySha256 };
-    roots.set(sha256, { ...names, der: toBase64Url(der), notBefore, notAfter, distrustAfter });
+    const identity = { sha256, subject: formatDn(certificate.subject), publicKeySha256 };
+    roots.set(sha256, { ...identity, der: toBase64Url(der), notBefore, notAfter, distrustAfter });
   }
   const uniqueRoots = [...roots.values()];
   if (uniqueRoots.length === 0)

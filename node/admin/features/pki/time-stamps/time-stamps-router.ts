@@ -45,5 +45,5 @@ export const timeStampsRouter = router({
     costly: true,
   })
     .input(z.strictObject({ url }))
-    .mutation(({ ctx, input }) => ctx.services.timeStamps.try(input)),
+    .mutation(({ ctx, input }) => ctx.services.timeStamps.testServer(input)),
 });

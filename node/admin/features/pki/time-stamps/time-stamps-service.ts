@@ -89,7 +89,7 @@ export function timeStampsService(deps: Deps) {
       await perform(deps, timeStampDecider, TIME_STAMP_STREAM, { type: 'RemoveTimeStampServer', url }, actor);
     },
     /** Requests a time stamp from a configured server, as for a message, and discards it. */
-    async try({ url }: { url: string }): Promise<TimeStampTestResult> {
+    async testServer({ url }: { url: string }): Promise<TimeStampTestResult> {
       const server = findServer(url);
       if (!server) throw new AdminRefusal('unknown', 'timeStamps.noServer');
       const startedMs = performance.now();

@@ -26,13 +26,14 @@ function collectTextTests(ruleSet: RuleSet | undefined): string[] {
 
 async function findNewConditions({ organisation }: Request, { policy }: AdminServices): Promise<string[]> {
   const { published, draft } = await policy.state({ organisation });
+  // `book` is the rule set.
   const publishedTests = new Set(collectTextTests(published?.book));
   return collectTextTests(draft?.book).filter((test) => !publishedTests.has(test));
 }
 
 export const comparisonExposure = exposure<Request>('view-subject', {
   when: async (request, services) => (await findNewConditions(request, services)).length > 0,
-  binds: async (request, services) => ({
+  approvalScope: async (request, services) => ({
     ...request,
     conditions: await findNewConditions(request, services),
   }),

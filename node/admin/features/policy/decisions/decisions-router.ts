@@ -6,7 +6,7 @@ import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { comparisonExposure } from './comparison-exposure.ts';
 
 const ID_CHARS_MAX = 100;
-const MAILS_MAX = 100_000;
+const MESSAGES_MAX = 100_000;
 const DEFAULT_DAYS = 90;
 
 export const decisionsRouter = router({
@@ -37,7 +37,7 @@ export const decisionsRouter = router({
     .input(
       z.strictObject({
         organisation: organisationName.optional(),
-        mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
+        mailsMax: z.number().int().min(1).max(MESSAGES_MAX).default(1000),
         days: z.number().int().min(1).max(RETENTION_DAYS_MAX).default(DEFAULT_DAYS),
       }),
     )

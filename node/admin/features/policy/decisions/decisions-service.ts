@@ -9,7 +9,7 @@ import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/planning/mon
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { type RuleHitCount, repeatedHits } from '#node/admin/features/mail/messages/rule-hits.ts';
+import { offsetDuplicateHits, type RuleHitCount } from '#node/admin/features/mail/messages/rule-hits.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { DECISION_TIMES_MAX, ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
@@ -164,8 +164,9 @@ const newestExamples = (examples: ComparedGroup['examples']): ComparedGroup['exa
   examples.toSorted((a, b) => b.atMs - a.atMs).slice(0, EXAMPLES_MAX);
 
 /** Lost protection ranks directly after unencrypted delivery. */
+const LOST_PROTECTION_RANK = EFFECTS.indexOf('in-clear') + 0.5;
 const importanceRank = ({ effect, loses = [] }: ComparedGroup): number =>
-  effect !== 'in-clear' && loses.length > 0 ? 0.5 : EFFECTS.indexOf(effect);
+  effect !== 'in-clear' && loses.length > 0 ? LOST_PROTECTION_RANK : EFFECTS.indexOf(effect);
 
 const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
   importanceRank(a) - importanceRank(b) || b.recipients - a.recipients;
@@ -287,11 +288,12 @@ export async function loadClusterHits(
       { ask: 'parts', spoolIds: adopted.splice(0, ROWS_MAX) },
       FIND_TIMEOUT_MS,
     );
+    // The source with `of === null` has the gateway's own traces.
     const mails = partResponses.flatMap(({ name, sources }) =>
       silent.includes(name) ? [] : (sources?.find(({ of }) => of === null)?.mails ?? []),
     );
     for (const duplicates of Map.groupBy(mails, ({ spoolId }) => spoolId).values())
-      hits.push(...repeatedHits(duplicates.map(({ parts }) => parts)));
+      hits.push(...offsetDuplicateHits(duplicates.map(({ parts }) => parts)));
   }
   return { hits, silent };
 }

@@ -5,11 +5,11 @@ import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { renderNotice } from '#domain/partners/notices/notice-body.ts';
 import {
   ALL_DOMAINS,
+  findNoticeProblems,
   NOTICE_PLACEHOLDERS,
   type NoticeKind,
   type NoticeProblem,
   type NoticeTemplate,
-  noticeProblems,
   noticeTemplateDecider,
   noticeTemplateStream,
 } from '#domain/partners/notices/notice-template.ts';
@@ -31,14 +31,15 @@ import {
 } from './notice-preview.ts';
 
 function requireValid(template: NoticeTemplate): void {
-  const [first] = noticeProblems(template);
+  const [first] = findNoticeProblems(template);
   if (!first) return;
   const { language, kind, field, word: placeholder } = first;
   if (first.problem === 'missing')
     throw new AdminRefusal('malformed', 'notices.placeholderMissing', { language, kind, word: placeholder });
-  const [required, ...others] = NOTICE_PLACEHOLDERS[kind].map((name) => `{${name}}`);
+  const [required, ...optional] = NOTICE_PLACEHOLDERS[kind].map((name) => `{${name}}`);
   const allowed =
-    [...(field === 'text' ? [required] : []), ...others].join(', ') || refusalText('notices.noPlaceholders');
+    [...(field === 'text' ? [required] : []), ...optional].join(', ') ||
+    refusalText('notices.noPlaceholders');
   throw new AdminRefusal('malformed', 'notices.placeholderUnknown', {
     language,
     kind,
@@ -91,7 +92,7 @@ export function noticesService(deps: ServiceDeps) {
     ): Promise<NoticePreview & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {
       return {
         ...renderNoticePreview(withBranding(request), deps.nowMs(), resolveTimeZone(settings), defaultUrls()),
-        problems: noticeProblems(request.template),
+        problems: findNoticeProblems(request.template),
       };
     },
     /** Queues the preview as an email. It comes from postmaster, so that no user seems to have written it. */

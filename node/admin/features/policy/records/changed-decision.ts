@@ -48,7 +48,7 @@ export function compareDecisions(
   after: RecipientPlan,
   mail: MailFacts,
   recipient: RecipientFacts,
-  others: OtherRecipients = [],
+  otherRecipients: OtherRecipients = [],
 ): Change | null {
   const from = summarisePlan(before);
   const to = summarisePlan(after);
@@ -59,7 +59,7 @@ export function compareDecisions(
   if (isSame && from.rule === to.rule) return null;
   const effect = isSame
     ? 'rule'
-    : classifyEffect(before, after, mail, recipient, others, from.result === to.result);
+    : classifyEffect(before, after, mail, recipient, otherRecipients, from.result === to.result);
   return { effect, loses: findLosses(before, after, mail, effect), from, to };
 }
 
@@ -120,7 +120,7 @@ function classifyEffect(
   after: RecipientPlan,
   mail: MailFacts,
   recipient: RecipientFacts,
-  others: OtherRecipients,
+  otherRecipients: OtherRecipients,
   isSameResult: boolean,
 ): Effect {
   const leavesUnencrypted = (plan: RecipientPlan): boolean =>
@@ -129,7 +129,7 @@ function classifyEffect(
       ({ deliverTo, protection }) =>
         protection.encrypt === null &&
         protection.stripping !== 'all' &&
-        !isInternalAddress(deliverTo, mail, recipient, others),
+        !isInternalAddress(deliverTo, mail, recipient, otherRecipients),
     );
   const newlyEndsWith = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;
@@ -147,9 +147,9 @@ function isInternalAddress(
   address: string,
   mail: MailFacts,
   recipient: RecipientFacts,
-  others: OtherRecipients,
+  otherRecipients: OtherRecipients,
 ): boolean {
-  const facts = [recipient, ...others].find((other) => other.address === address);
+  const facts = [recipient, ...otherRecipients].find((other) => other.address === address);
   if (facts) return facts.isOurs;
   const internal = [mail.author, recipient.isOurs ? recipient.address : null];
   return internal.some(

@@ -28,6 +28,7 @@ export interface RecordJobs {
   /** Finds a message's records, as text. `aroundMs` lists the approximate decision times. */
   find(request: { readonly spoolId: string; readonly aroundMs: readonly number[] }): readonly string[];
   replay(request: ReplayRequest): readonly ReplayedDecision[];
+  /** Tests a draft rule set against the newest records. */
   try(request: DraftTestRequest): DraftTestResult;
   erase(request: { readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }): null;
 }
@@ -42,7 +43,7 @@ export interface ReplayRequest {
 }
 
 export interface RecordJob {
-  readonly do: Method<RecordJobs>;
+  readonly method: Method<RecordJobs>;
   readonly params: Request<RecordJobs[keyof RecordJobs]>;
 }
 

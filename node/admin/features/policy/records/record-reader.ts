@@ -29,7 +29,7 @@ export function createRecordReader({ decisions, decisionsPublicKey, keysDecision
   return {
     /** Rejects with `AdminRefusal` if the records cannot be read now. */
     async run<Name extends keyof RecordJobs>(name: Name, params: Request<RecordJobs[Name]>) {
-      const result = await lock.run(() => pool.run({ do: name, params } as RecordJob, 'alone'));
+      const result = await lock.run(() => pool.run({ method: name, params } as RecordJob, 'dedicated'));
       if (result.kind === 'done') return result.report as Result<RecordJobs[Name]>;
       throw new AdminRefusal('unavailable', 'policy.recordsUnreadable', { detail: result.reason });
     },
@@ -69,7 +69,7 @@ export function createLocalRecords(
       const ruleSets = {
         published: published.book,
         draft: draft.book,
-        others: otherOrganisations,
+        excludedOrganisations: otherOrganisations,
         organisation,
       };
       return reader.run('try', { ...ruleSets, mailsMax, sinceMs });

@@ -6,4 +6,4 @@ import { callHandlers } from '#node/platform/ipc/port.ts';
 import { type ReadLayout, type RecordJob, type RecordJobs, recordJobs } from './record-jobs.ts';
 
 const call = callHandlers<RecordJobs>(recordJobs(workerData as ReadLayout));
-serveJobs<RecordJob, unknown>(() => async (job) => call(job.do, job.params));
+serveJobs<RecordJob, unknown>(() => async (job) => call(job.method, job.params));

@@ -25,7 +25,7 @@ export interface TracedDecision {
   readonly reasonCodes?: readonly Reason[] | undefined;
 }
 
-/** One difference between the original decision and the replay. */
+/** One difference between the original decision and the replay. `what` names the part that differs. */
 export interface ReplayDifference {
   readonly what: 'rule' | 'result' | 'reasons' | 'details' | 'trace';
   readonly before: string;

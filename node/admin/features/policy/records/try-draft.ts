@@ -29,7 +29,7 @@ export interface DraftTestRequest {
   readonly published: RuleSet;
   readonly draft: RuleSet;
   /** Organisations with their own rules, to which the draft does not apply. */
-  readonly others: readonly string[];
+  readonly excludedOrganisations: readonly string[];
   /** The organisation that owns the draft. Only its messages are examined. */
   readonly organisation?: string | undefined;
   readonly mailsMax: number;
@@ -74,7 +74,7 @@ interface PreparedRuleSet {
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
-const prepare = (ruleSet: RuleSet): PreparedRuleSet => ({
+const prepareRuleSet = (ruleSet: RuleSet): PreparedRuleSet => ({
   compiled: compileRuleSet(ruleSet),
   commands: effectiveCommands(ruleSet.commands),
 });
@@ -82,14 +82,14 @@ const prepare = (ruleSet: RuleSet): PreparedRuleSet => ({
 export function createDraftEvaluator({
   published,
   draft,
-  others,
+  excludedOrganisations,
   organisation,
   mailsMax,
   sinceMs,
 }: DraftTestRequest) {
-  const current = prepare(published);
-  const preparedDraft = prepare(draft);
-  const schema = vocabularySchemaVersion({ ...draft, rules: draft.rules.filter(isEnabled) });
+  const current = prepareRuleSet(published);
+  const preparedDraft = prepareRuleSet(draft);
+  const draftVocabularyVersion = vocabularySchemaVersion({ ...draft, rules: draft.rules.filter(isEnabled) });
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
   /** Keyed by message and recipient. For a message released from quarantine, the first decision counts. */
@@ -105,7 +105,7 @@ export function createDraftEvaluator({
   };
 
   const appliesTo = (owner = ''): boolean =>
-    organisation === undefined ? !others.includes(owner) : owner === organisation;
+    organisation === undefined ? !excludedOrganisations.includes(owner) : owner === organisation;
 
   function compare(record: DecisionRecord): void {
     const { spoolId, atMs, view, ruleBooks } = record;
@@ -117,7 +117,7 @@ export function createDraftEvaluator({
       unknown.delete(key);
       const recipientView = singleRecipientView(view, recipient);
       try {
-        if (record.words < schema) throw new NotRecorded('*');
+        if (record.words < draftVocabularyVersion) throw new NotRecorded('*');
         const before = decidePlan(current, applyCommands(current, recipientView));
         const view = applyCommands(preparedDraft, recipientView);
         const forwardTargets = referencedAddresses(preparedDraft.compiled, view.mail, recipient, view.past, [

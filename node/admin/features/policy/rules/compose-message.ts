@@ -73,9 +73,9 @@ function withAttachments({ attachments }: DryRunMail, text: Entity): Entity {
       'content',
     ].join('\r\n'),
   );
-  const [file = '', ...others] = parts;
+  const [file = '', ...remainingParts] = parts;
   const before = `${text.before}${text.after}\r\n--attachments\r\n${file}\r\n`;
-  return multipart('multipart/mixed', 'attachments', { before, after: '' }, others);
+  return multipart('multipart/mixed', 'attachments', { before, after: '' }, remainingParts);
 }
 
 function withSignature(mail: DryRunMail, content: Entity): Entity {
@@ -84,11 +84,11 @@ function withSignature(mail: DryRunMail, content: Entity): Entity {
   return multipart(type, 'signature', content, [SIGNATURE]);
 }
 
-function multipart(type: string, boundary: string, first: Entity, others: readonly string[]): Entity {
+function multipart(type: string, boundary: string, first: Entity, remainingParts: readonly string[]): Entity {
   const delimiter = `\r\n--${boundary}`;
   return {
     before: `Content-Type: ${type}; boundary=${boundary}\r\n${delimiter}\r\n${first.before}`,
-    after: `${first.after}${others.map((part) => `${delimiter}\r\n${part}`).join('')}${delimiter}--\r\n`,
+    after: `${first.after}${remainingParts.map((part) => `${delimiter}\r\n${part}`).join('')}${delimiter}--\r\n`,
   };
 }
 

@@ -6,7 +6,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { behindFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
+import { catchingUpFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 import { TAKEOVER_WAIT_MS } from '#node/storage/conversations/mark-store.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -30,7 +30,7 @@ export function conversationCatchUpAlerts({ conversations }: Pick<Layout, 'conve
     const ageMs = (path: string): number =>
       nowMs - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? nowMs);
     const isBehind =
-      ageMs(behindFlagPath(conversations)) > CATCH_UP_MS ||
+      ageMs(catchingUpFlagPath(conversations)) > CATCH_UP_MS ||
       ageMs(takeoverFlagPath(conversations)) > TAKEOVER_WAIT_MS;
     return isBehind ? [createAlert('amber', 'conversations-behind')] : [];
   };

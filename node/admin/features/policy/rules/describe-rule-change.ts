@@ -1,4 +1,4 @@
-/** Describes a change of the rule set for its approver, in the format of change-text.ts. Recipients of mail come first. Pure. */
+/** Describes a change of the rule set for its approver, in the format of change-text.ts. New recipients of mail are listed first. Pure. */
 import { diffArrays } from 'diff';
 import { stringify } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -9,7 +9,7 @@ import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
 import { actionsNamed } from '#domain/policy/rules/rule-actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
-import { CHANGE_CHARS_MAX, markedField } from '#node/admin/server/api/change-text.ts';
+import { CHANGE_CHARS_MAX, formatMarkedField } from '#node/admin/server/api/change-text.ts';
 
 const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;
 
@@ -19,19 +19,19 @@ export function describeRuleChange(before: RuleSet, after: RuleSet): string {
   const definitions = changedDefinitions(before, after);
   const lines = [
     ...recipientLines(before.rules, after.rules, definitions),
-    ...warnings.flatMap((warning, index) => markedField(' ', `Warning ${index + 1}`, warning)),
+    ...warnings.flatMap((warning, index) => formatMarkedField(' ', `Warning ${index + 1}`, warning)),
     ...optionLines(before, after),
     ...ruleLines(before.rules, after.rules),
     ...definitions.flatMap(({ label, removed, added }) => [
-      ...(removed.length > 0 ? markedField('-', label, removed.join(', ')) : []),
-      ...(added.length > 0 ? markedField('+', label, added.join(', ')) : []),
+      ...(removed.length > 0 ? formatMarkedField('-', label, removed.join(', ')) : []),
+      ...(added.length > 0 ? formatMarkedField('+', label, added.join(', ')) : []),
     ]),
   ];
-  const text = (lines.length > 0 ? lines : markedField(' ', 'Rules', 'unchanged')).join('\n');
+  const text = (lines.length > 0 ? lines : formatMarkedField(' ', 'Rules', 'unchanged')).join('\n');
   if (text.length <= CHANGE_CHARS_MAX) return text;
   const notice = 'This change is too large to show in full. Review the rest on the Policy page.';
   return [
-    ...markedField(' ', 'Incomplete', notice),
+    ...formatMarkedField(' ', 'Incomplete', notice),
     `${text.slice(0, CHANGE_CHARS_MAX).toWellFormed()}…`,
   ].join('\n');
 }
@@ -96,12 +96,12 @@ function recipientLines(
       const text = `${destination}, by the rule '${rule.name}', if ${formatCondition(rule)}`;
       const oldPosition = oldRules.findIndex(({ name }) => name === rule.name);
       const previous = oldRules[oldPosition];
-      const noLongerTakesMail = (other: Rule, index: number): boolean =>
+      const noLongerIntercepts = (other: Rule, index: number): boolean =>
         newPositions[index]! > position && (other === previous || !excludes(other.when, rule.when));
       if (!previous || !listDestinations(previous).includes(destination))
-        added.push(...markedField('+', 'New recipient of mail', text));
-      else if (oldRules.slice(0, oldPosition + 1).some(noLongerTakesMail))
-        widened.push(...markedField(' ', 'May receive more mail', text));
+        added.push(...formatMarkedField('+', 'New recipient of mail', text));
+      else if (oldRules.slice(0, oldPosition + 1).some(noLongerIntercepts))
+        widened.push(...formatMarkedField(' ', 'May receive more mail', text));
     }
   return [...added, ...widened];
 }
@@ -124,7 +124,7 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
     const existingKind = current ? 'Rule' : 'Deleted rule';
     const kind = previous ? existingKind : 'New rule';
     const label = `${kind} '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
-    return [...markedField('-', label, previous), ...markedField('+', label, current)];
+    return [...formatMarkedField('-', label, previous), ...formatMarkedField('+', label, current)];
   });
 }
 
@@ -165,7 +165,10 @@ function optionLines(before: RuleSet, after: RuleSet): string[] {
       );
       return previous === current
         ? []
-        : [...markedField('-', `Option ${key}`, previous), ...markedField('+', `Option ${key}`, current)];
+        : [
+            ...formatMarkedField('-', `Option ${key}`, previous),
+            ...formatMarkedField('+', `Option ${key}`, current),
+          ];
     });
 }
 
@@ -179,8 +182,10 @@ interface ChangedDefinition {
 function changedDefinitions(before: RuleSet, after: RuleSet): ChangedDefinition[] {
   return (['commands', 'days', 'lists'] as const).flatMap((kind) =>
     Object.keys({ ...before[kind], ...after[kind] }).flatMap((name) => {
-      const entries = ({ [kind]: defined = {} }: RuleSet): Set<string> =>
-        new Set(Object.hasOwn(defined, name) ? [defined[name] ?? []].flat() : []);
+      const entries = (ruleSet: RuleSet): Set<string> => {
+        const defined = ruleSet[kind] ?? {};
+        return new Set(Object.hasOwn(defined, name) ? [defined[name] ?? []].flat() : []);
+      };
       const removed = [...entries(before).difference(entries(after))];
       const added = [...entries(after).difference(entries(before))];
       return removed.length + added.length > 0

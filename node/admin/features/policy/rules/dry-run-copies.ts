@@ -5,7 +5,7 @@
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/planning/plan.ts';
@@ -79,7 +79,7 @@ async function buildOuterHeader(
   const encrypt = contentEncryption(copy.protection.encrypt);
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
   const { octets, entity } = mail;
-  const version: Version = { octets, entity, verdict: NO_PROTECTION, opened: false };
+  const version: MessageVersion = { octets, entity, verdict: NO_PROTECTION, opened: false };
   const group = {
     index: 0,
     pass: 0,

@@ -20,7 +20,7 @@ import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { readClaimedResults } from '#node/mail/dkim/forged-results.ts';
-import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
+import { classify, listMissingKeys } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
@@ -81,7 +81,7 @@ export type DryRunResult =
   /** The file is not a message, or its envelope is incomplete. */
   | { readonly kind: 'refused'; readonly reason: Message }
   /** Quarantined: the message's structure exceeds the limits, so no rule is evaluated. */
-  | { readonly kind: 'held'; readonly reason: string; readonly recipients: readonly string[] }
+  | { readonly kind: 'quarantined'; readonly reason: string; readonly recipients: readonly string[] }
   | {
       readonly kind: 'decided';
       /** The user whose keys would sign or be attached. */
@@ -103,11 +103,11 @@ export async function dryRunMessage(
   if ('code' in input) return { kind: 'refused', reason: input };
   const parsed = parseMail(toSpooledMail(input, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
-    return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
+    return { kind: 'quarantined', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
   const classification = await classify(
     parsed.mail,
     dryRunRuleSets(candidate, callMain),
-    (addresses) => callMain('people', { addresses }),
+    (addresses) => callMain('lookUpUsers', { addresses }),
     // The attachments of a described message have no content.
     'bytes' in mail ? (request) => callMain('readDocuments', request) : undefined,
   );
@@ -120,7 +120,7 @@ export async function dryRunMessage(
   };
   const { facts, recipientFacts } = classified.mail;
   const keySources = new Map<string, readonly string[]>();
-  for (const [address, methods] of keysToFind(classified.mail, getRuleSet))
+  for (const [address, methods] of listMissingKeys(classified.mail, getRuleSet))
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withTls = await withTlsFacts(classified.mail, classified, { callMain });

@@ -12,13 +12,13 @@ import { createListenerOrganisationLookup } from '#node/mail/protect/requests/po
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import { discoverySources } from '#node/pki/discovery/discovering-search.ts';
+import { listDiscoverySources } from '#node/pki/discovery/discovering-search.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import { searchFiles } from '#node/storage/conversations/mark-files.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
-import { type HasMailWith, restrictFacts } from './restricted-facts.ts';
+import { type CorrespondenceCheck, restrictFacts } from './restricted-facts.ts';
 
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
 const TIMEOUT_MS = 20_000 + MESSAGE_MS_MAX; // Longer than any message and its documents take; an operator is waiting.
@@ -40,7 +40,7 @@ export function createDryRuns(onLookup: CallMain, hostname: string, nowMs: () =>
   return {
     /** Rejects with `AdminRefusal` if the message cannot be tested. */
     async run(mail: DryRunMail | DryRunFile, candidate: CandidateRuleSet) {
-      const result = await pool.run({ mail, candidate, hostname, atMs: nowMs() }, 'alone');
+      const result = await pool.run({ mail, candidate, hostname, atMs: nowMs() }, 'dedicated');
       if (result.kind === 'later') throw new AdminRefusal('unavailable', quotedText(result.reason));
       if (result.kind === 'crashed')
         throw new AdminRefusal('malformed', 'policy.processingFails', { detail: result.reason });
@@ -69,7 +69,7 @@ export function createDryRunLookups(
   }: Pick<ServiceDeps, 'models' | 'settings' | 'layout'> & Pick<HandlerDeps, 'keys' | 'nowMs'>,
   validator: HandlerDeps['validator'],
   directory: HandlerDeps['directory'],
-  hasMailWith: HasMailWith,
+  hasCorrespondedWith: CorrespondenceCheck,
   lookUpTls: TlsLookup,
 ) {
   const unsupported = (limitation: string) => async (): Promise<never> => {
@@ -88,10 +88,10 @@ export function createDryRunLookups(
     },
     handleAnnouncement: () => {},
     importOpenPgpKey: () => {},
-    areKept: async () => false,
+    areKeysStored: async () => false,
     provision: async () => {},
     pdfPassword: unsupported('makes no PDF'),
-    takeBack: async () => 'message', // A dry run recalls nothing.
+    recall: async () => 'message', // A dry run recalls nothing.
     recalledWhileWaiting: async () => [],
     mailbox: unsupported('fills no mailbox'),
     search: offlineKeySearch(models),
@@ -100,14 +100,16 @@ export function createDryRunLookups(
     lookUpTls,
     challenges: { isExpected: async () => false, respond: async () => null },
     findDeliveries: unsupported('decrypts nothing'),
-    organisationOfListener: createListenerOrganisationLookup(settings),
+    findListenerOrganisation: createListenerOrganisationLookup(settings),
     nowMs,
   });
   return withOverrides<MainPort>(handle, {
     async facts(request) {
       const facts = await handle('facts', request);
       const { restrictedTo } = request;
-      return restrictedTo === undefined ? facts : restrictFacts(models, facts, restrictedTo, hasMailWith);
+      return restrictedTo === undefined
+        ? facts
+        : restrictFacts(models, facts, restrictedTo, hasCorrespondedWith);
     },
   });
 }
@@ -117,7 +119,7 @@ export function offlineKeySearch(models: ReadModels): HandlerPorts['search'] {
   return {
     listDueSources: (address, methods) => [
       ...selectKeySources(models.keySearch.search, address, methods).map(({ name }) => name),
-      ...discoverySources(models, address),
+      ...listDiscoverySources(models, address),
     ],
     query: async () => ({ kind: 'refused', reason: 'a dry run asks nobody' }),
     markUsed: () => {},

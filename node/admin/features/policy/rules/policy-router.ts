@@ -103,7 +103,8 @@ function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
   const cached = analysisCache.get(ruleSet);
   if (cached?.names === names) return cached.analysis;
   const parsed = parseRuleSet(ruleSet, names);
-  const problems = 'problems' in parsed ? parsed.problems : [...parsed.doubts, ...findWeakenedRules(ruleSet)];
+  const problems =
+    'problems' in parsed ? parsed.problems : [...parsed.warnings, ...findWeakenedRules(ruleSet)];
   const analysis = {
     source: formatRuleSource(ruleSet),
     problems,

@@ -65,7 +65,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   const routeNames = ({ organisation }: RuleSetOwner): string[] =>
     listRouteNames(deps.settings, resolveOwner(organisation));
   const loadPrevious = async ({ organisation }: RuleSetOwner): Promise<RuleSet | null> => {
-    const position = policy.get(resolveOwner(organisation)).before;
+    const position = policy.get(resolveOwner(organisation)).previousPosition;
     return position === null ? null : loadRuleSetAt(deps.ledger, position.toString());
   };
   const publishWithApproval = async (
@@ -81,7 +81,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     const about = approvalDetails(command, saved);
     if (about === null) await run();
     else {
-      const next = command.type === 'UndoRuleBook' ? await loadPrevious({ organisation }) : saved.draft?.book;
+      const next = command.type === 'UndoRuleSet' ? await loadPrevious({ organisation }) : saved.draft?.book;
       if (next) requireKnownRoutes(next, routeNames({ organisation }));
       const details = { ...about, ...(organisation && { organisation }) };
       const current = (saved.published ?? policy.published)?.book ?? DEFAULT_RULE_SET;
@@ -89,7 +89,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       const action = {
         act: 'publish-rules',
         about: details,
-        exactly: { stream, version },
+        boundInput: { stream, version },
         describeChange,
       } as const;
       await withApproval(deps, action, actor, run);
@@ -98,7 +98,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   return {
     async state({ organisation }: RuleSetOwner = {}): Promise<RuleSetState> {
       const owner = resolveOwner(organisation);
-      const { published: ownRules, draft, version, before: previous } = policy.get(owner);
+      const { published: ownRules, draft, version, previousPosition: previous } = policy.get(owner);
       const published = ownRules ?? policy.published;
       return {
         ...(ownRules === null && owner !== null && { isCommon: true }),
@@ -113,19 +113,19 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       actor: Actor,
     ) {
       const stream = streamAtVersion(organisation, version);
-      await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleBookDraft', book }, actor);
+      await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleSetDraft', book }, actor);
     },
     async discardDraft({ organisation, version }: RuleSetOwner & { version: number }, actor: Actor) {
       const stream = streamAtVersion(organisation, version);
-      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft' }, actor);
+      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleSetDraft' }, actor);
     },
     publish: (request: RuleSetOwner & { version: number }, actor: Actor) =>
-      publishWithApproval(request, { type: 'PublishRuleBookDraft', at: actor.atMs }, actor),
+      publishWithApproval(request, { type: 'PublishRuleSetDraft', at: actor.atMs }, actor),
     /** A null `fromMs` cancels the schedule. */
     schedule: (
       { fromMs, ...request }: RuleSetOwner & { version: number; fromMs: number | null },
       actor: Actor,
-    ) => publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: actor.atMs }, actor),
+    ) => publishWithApproval(request, { type: 'ScheduleRuleSetDraft', from: fromMs, at: actor.atMs }, actor),
     /** The previously published rule set, or null. */
     before: loadPrevious,
     /** The names that the rule set's `route` actions may use. */
@@ -133,7 +133,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     check: async ({ organisation, book, planned }: CheckRequest): Promise<ConfigurationFinding[]> =>
       plannedFindings(deps, { ...planned, ruleSet: book, organisation: resolveOwner(organisation) }),
     undo: (request: RuleSetOwner & { version: number }, actor: Actor) =>
-      publishWithApproval(request, { type: 'UndoRuleBook', at: actor.atMs }, actor),
+      publishWithApproval(request, { type: 'UndoRuleSet', at: actor.atMs }, actor),
     /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
     explain: (request: ExplainRequest) => explain(deps, dryRuns, resolveOwner(request.organisation), request),
   };
@@ -142,12 +142,12 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
 /** What the approver is shown. Null if the command publishes nothing or will be rejected anyway. */
 function approvalDetails(
   command: RuleSetCommand,
-  { draft, before, version }: SavedRuleSet,
+  { draft, previousPosition, version }: SavedRuleSet,
 ): Record<string, string> | null {
-  if (command.type === 'UndoRuleBook')
-    return before === null || draft?.schedule ? null : { rulesBefore: String(before) };
+  if (command.type === 'UndoRuleSet')
+    return previousPosition === null || draft?.schedule ? null : { rulesBefore: String(previousPosition) };
   if (draft === null) return null;
-  if (command.type !== 'ScheduleRuleBookDraft') return { draft: String(version) };
+  if (command.type !== 'ScheduleRuleSetDraft') return { draft: String(version) };
   const { from, at } = command;
   return from === null || from <= at ? null : { draft: String(version), from: new Date(from).toISOString() };
 }
@@ -171,7 +171,7 @@ async function explain(
   const isRestricted = isScoped && deps.models.organisations.hasMultiple();
   const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: ruleSet, isRestricted });
   const { users } = deps.models;
-  if (outcome.kind === 'held') {
+  if (outcome.kind === 'quarantined') {
     return outcome.recipients.map((recipient) => ({
       recipient,
       direction: getDirection(mail.zone, users.findDomain(recipient) !== null),
@@ -208,7 +208,7 @@ export async function publishDueDrafts({ ledger, models, nowMs }: Deps): Promise
     if (atMs < schedule.fromMs) continue;
     const stream = ruleSetStream(owner);
     const meta = { requestId: `due|${stream}|${version}`, actor: schedule.by, reason: schedule.reason, atMs };
-    await execute(ledger, ruleSetDecider, stream, { type: 'PublishRuleBookWhenDue', at: atMs }, meta);
+    await execute(ledger, ruleSetDecider, stream, { type: 'PublishRuleSetWhenDue', at: atMs }, meta);
   }
 }
 

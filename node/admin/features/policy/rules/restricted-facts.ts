@@ -9,35 +9,35 @@ import type { FactsResponse, RecipientKeys } from '#node/mail/protect/pipeline/c
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Whether the organisation's message tracking has a message from or to the address. */
-export type HasMailWith = (organisation: string, address: string) => Promise<boolean>;
+export type CorrespondenceCheck = (organisation: string, address: string) => Promise<boolean>;
 
 export async function restrictFacts(
   { users }: Pick<ReadModels, 'users'>,
   facts: FactsResponse,
   organisation: string,
-  hasMailWith: HasMailWith,
+  hasCorrespondedWith: CorrespondenceCheck,
 ): Promise<FactsResponse> {
   const restrict = async (recipient: RecipientKeys): Promise<RecipientKeys> => {
     const owner = users.findOrganisation(recipient.address);
     if (owner === organisation) return recipient;
     // On incoming mail, a rule can name another organisation's user, whose facts are then those of an internal one.
-    if (recipient.isInternal) return withoutKeys({ ...recipient, enrolled: false, person: UNLISTED });
-    return (await hasMailWith(organisation, recipient.address)) ? recipient : withoutKeys(recipient);
+    if (recipient.isInternal) return withoutKeys({ ...recipient, enrolled: false, user: UNLISTED });
+    return (await hasCorrespondedWith(organisation, recipient.address)) ? recipient : withoutKeys(recipient);
   };
   return { ...facts, recipients: await Promise.all(facts.recipients.map(restrict)) };
 }
 
 /** Lists the fields to keep, so that a new one is withheld by default. */
 function withoutKeys(recipient: RecipientKeys): RecipientKeys {
-  const { address, ruleSet, language, isInternal, enrolled, person, pdf, webmail, sms } = recipient;
-  const isListed = Object.keys(person.attributes).length > 0 || person.unknown !== undefined;
+  const { address, ruleSet, language, isInternal, enrolled, user, pdf, webmail, sms } = recipient;
+  const isListed = Object.keys(user.attributes).length > 0 || user.unknown !== undefined;
   return {
     address,
     ruleSet,
     language,
     isInternal,
     enrolled,
-    person,
+    user,
     pdf,
     webmail,
     isSenderInOtherOrganisation: recipient.isSenderInOtherOrganisation ?? false,

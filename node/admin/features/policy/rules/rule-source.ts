@@ -40,16 +40,16 @@ export function readRuleSource(source: string, names: DirectoryNames): RuleSourc
   const withLines = (problems: readonly RuleSetProblem[]): SourceProblem[] =>
     problems
       .slice(0, PROBLEMS_MAX)
-      .map((problem) => ({ line: yaml.lineOf(problem.path.split('.').filter(Boolean)), ...problem }));
+      .map((problem) => ({ line: yaml.getLine(problem.path.split('.').filter(Boolean)), ...problem }));
   const parsed = parseRuleSet(yaml.value, names);
-  if ('book' in parsed) {
+  if ('ruleSet' in parsed) {
     const yamlWarnings = yaml.warnings
       .slice(0, PROBLEMS_MAX)
       .map(({ line, key, message }) => ({ line, path: key, message }));
     return {
-      book: parsed.book,
+      book: parsed.ruleSet,
       problems: [],
-      doubts: [...withLines([...parsed.doubts, ...findWeakenedRules(parsed.book)]), ...yamlWarnings],
+      doubts: [...withLines([...parsed.warnings, ...findWeakenedRules(parsed.ruleSet)]), ...yamlWarnings],
     };
   }
   return { book: null, problems: withLines(parsed.problems), doubts: [] };

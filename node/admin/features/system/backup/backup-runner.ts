@@ -25,7 +25,7 @@ export class BackupRunner {
   readonly #deps: ServiceDeps;
   readonly #stopping = new AbortController();
   /** Results not yet recorded in the event log, by backup name. */
-  readonly #unrecorded = new Map<string, BackupEnd>();
+  readonly #unrecordedResults = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
   readonly #pollLock = new Lock();
 
@@ -83,8 +83,9 @@ export class BackupRunner {
     const finish = async (): Promise<void> => {
       const { signal } = this.#stopping;
       const end = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
-      deps.log['problem' in end ? 'error' : 'info']({ backup: name, ...end }, 'backup ended');
-      this.#unrecorded.set(name, end);
+      const level = 'problem' in end ? 'error' : 'info';
+      deps.log[level]({ backup: name, ...end }, 'backup ended');
+      this.#unrecordedResults.set(name, end);
       await this.#recordEnd(name);
     };
     return { name, finish };
@@ -104,20 +105,20 @@ export class BackupRunner {
 
   async #recordEnd(name: string): Promise<void> {
     const actor = this.#systemActor('');
-    const end = this.#unrecorded.get(name) ?? { outcome: 'interrupted' };
+    const end = this.#unrecordedResults.get(name) ?? { outcome: 'interrupted' };
     await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end }, actor);
-    this.#unrecorded.delete(name);
+    this.#unrecordedResults.delete(name);
   }
 
   async #recordRestore(): Promise<void> {
-    const { restored } = this.#deps.layout;
-    const text = readTextIfExists(restored);
+    const { restoreMarker } = this.#deps.layout;
+    const text = readTextIfExists(restoreMarker);
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
     const actor = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
     const command = { type: 'NoteRestore', withMail, at: atMs } as const;
     await perform(this.#deps, backupDecider, backupStream(name), command, actor);
-    rmSync(restored);
+    rmSync(restoreMarker);
   }
 
   #systemActor(reason: string): Actor {

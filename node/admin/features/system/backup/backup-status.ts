@@ -16,18 +16,18 @@ export function getBackupStatus(
   const ownBackups = backups
     .listByGateway(node)
     .filter(({ begunAt }) => begunAt <= nowMs + CLOCK_SKEW_MS_MAX);
-  const lastTested = backups.lastTested(node);
+  const lastTested = backups.findLastTested(node);
   const testedAt = lastTested && ownBackups.includes(lastTested) ? lastTested.begunAt : null;
   const triedAt = ownBackups[0]?.begunAt ?? null;
   const untested = ownBackups.filter(
     ({ begunAt, end }) => end?.outcome === 'test-failed' && begunAt > (testedAt ?? 0),
   ).length;
-  const ended = ownBackups.find(({ end }) => end !== null && end.outcome !== 'interrupted');
+  const lastFinished = ownBackups.find(({ end }) => end !== null && end.outcome !== 'interrupted');
   const erasedAt = erasures.all().reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
   return {
     nextAtMs: planned && nextBackupAt(planned, { testedAt, triedAt, untested }, erasedAt),
     lastTested,
-    failed: ended?.end && 'problem' in ended.end ? ended : null,
+    failed: lastFinished?.end && 'problem' in lastFinished.end ? lastFinished : null,
     isOld: planned !== null && isBackupOverdue(planned, testedAt, nowMs),
   };
 }

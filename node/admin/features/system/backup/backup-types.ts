@@ -48,6 +48,7 @@ export interface BackupState {
   readonly lastTested: NamedRun | null;
   /** The most recent finished backup, if it failed. */
   readonly failed: NamedRun | null;
+  /** Whether the latest tested backup is overdue. */
   readonly isOld: boolean;
   /** The backups of all gateways, newest first. */
   readonly runs: readonly NamedRun[];

@@ -5,7 +5,12 @@ import {
   expiredBackups,
   RETAINED_BACKUPS_MIN,
 } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
+import {
+  type BackupEnd,
+  backupDecider,
+  backupStream,
+  hasPassedRestoreTest,
+} from '#domain/admin/backup/backup-run.ts';
 import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
@@ -44,7 +49,7 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
     const store = await openTargetStore(deps, plan.target, signal);
     const { data, file: settingsFile = null } = deps.settings;
     job = await startJob({ data, settingsFile, name, madeAtMs, publicKeys: plan.keys }, signal);
-    await store.put(name, trackProgress('storing', job.written()));
+    await store.put(name, trackProgress('storing', job.streamBackup()));
     sizeBytes = doneBytes;
     const testResult = await job.testRestore(trackProgress('testing', store.get(name)));
     await removeExpired(deps, store, { ...started, keepDays: plan.keepDays });
@@ -78,7 +83,7 @@ export async function removeExpired(
     // Read the event log: after a long run of failures, the read models no longer have the earlier good backups.
     for (const { name } of ownBackups) {
       if (tested.size === RETAINED_BACKUPS_MIN) break;
-      if (hasPassed(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
+      if (hasPassedRestoreTest(await loadState(ledger, backupDecider, backupStream(name)))) tested.add(name);
     }
     const isTested = (backup: { name: string }): boolean => tested.has(backup.name);
     for (const { name } of expiredBackups(ownBackups, newBackup.keepDays, newBackup.madeAtMs, isTested)) {

@@ -12,7 +12,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
-import { settingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
@@ -58,7 +58,7 @@ export function builtInWebmailService(
     return {
       isShared: state.isMember && !settings.tryOut,
       local: toSection(
-        valueAt(parseWrittenSettings(withSettingsErrors(() => settingsText(settings))), [SECTION_NAME]),
+        valueAt(parseWrittenSettings(withSettingsErrors(() => loadSettingsText(settings))), [SECTION_NAME]),
       ),
       shared: new Map(values.map(({ scope, value }) => [scope, toSection(parse(value))])),
     };

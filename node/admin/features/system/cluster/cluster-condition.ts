@@ -61,10 +61,10 @@ export function clusterCondition(facts: ConditionFacts): ClusterCondition {
       break;
   }
   if (members.length === 1) return 'alone';
-  const others = members.filter(({ node, role }) => node !== self && role !== 'witness');
-  if (shadow !== 'off' && others.length > 0 && !others.some(({ alive }) => alive)) {
+  const otherGateways = members.filter(({ node, role }) => node !== self && role !== 'witness');
+  if (shadow !== 'off' && otherGateways.length > 0 && !otherGateways.some(({ alive }) => alive)) {
     return shadow === 'require' ? 'no-second-copy' : 'one-copy';
   }
-  if (others.some(({ alive }) => alive === false)) return 'gateway-gone';
+  if (otherGateways.some(({ alive }) => alive === false)) return 'gateway-gone';
   return members.some(({ alive }) => alive === false) ? 'witness-gone' : 'well';
 }

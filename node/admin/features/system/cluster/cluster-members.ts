@@ -16,7 +16,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
 import type { ClusterMemberRow, ClusterSummary } from './cluster-types.ts';
 
-const NO_DETAILS = { engine: [], room: null, engineFault: '' } as const;
+const NO_DETAILS = { etcdMembers: [], storage: null, etcdFault: '' } as const;
 const REFRESH_MS = 5_000; // The admin UI's poll interval.
 const MERGE_MS_MAX = 60_000; // A merge normally takes seconds.
 
@@ -28,9 +28,9 @@ const MERGE_MS_MAX = 60_000; // A merge normally takes seconds.
 export function createClusterSummary(
   { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
-  others: Pick<PeerProxyClient, 'probes'>,
+  peerProxy: Pick<PeerProxyClient, 'probes'>,
 ): () => Promise<ClusterSummary | null> {
-  let cached: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NO_DETAILS;
+  let cached: Pick<ClusterDetails, 'etcdMembers' | 'storage' | 'etcdFault'> = NO_DETAILS;
   let refreshedMs = Number.NEGATIVE_INFINITY;
   let mergingSinceMs: number | null = null;
 
@@ -52,9 +52,9 @@ export function createClusterSummary(
     const [view, log] = await Promise.all([cluster.view(), ledger.status()]);
     if (view.mode === 'single') return null;
     refreshDetails();
-    const { engine, room, engineFault } = cached;
-    const facts = { view, log, engine };
-    const rows = buildMemberRows(facts, await others.probes());
+    const { etcdMembers, storage, etcdFault } = cached;
+    const facts = { view, log, engine: etcdMembers };
+    const rows = buildMemberRows(facts, await peerProxy.probes());
     const condition = evaluateClusterCondition(facts, rows, settings, readCounts(layout.shadowCounts));
     if (condition === null) return null;
     const members = rows.map(
@@ -77,8 +77,8 @@ export function createClusterSummary(
       condition,
       generation: view.generation,
       members,
-      room,
-      engineFault,
+      room: storage,
+      engineFault: etcdFault,
       offline: { ...offline, isStuck },
     };
   };
@@ -102,7 +102,7 @@ export function buildMemberRows(facts: ClusterFacts, probes: readonly Probe[] | 
       spoolOwner,
       twinHosts,
       isSelf,
-      alive: observation.alive ?? probe?.responds ?? null,
+      alive: observation.alive ?? probe?.isResponsive ?? null,
       clockOffsetMs: isSelf ? 0 : (probe?.clockOffsetMs ?? null),
       refusal: getRefusal(view, node, probe?.report ?? null),
       position: position === null ? null : String(position),

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { requireInlineApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
-import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorFromContext,
   change,
@@ -32,7 +32,7 @@ export const clusterRouter = router({
   token: change({
     access: 'cluster',
     scope: 'gateway',
-    discloses: secret('role'),
+    discloses: secretDisclosure('role'),
     dangerous: true, // The token admits a host, which then receives all keys.
     tokens: false, // Whoever joins a gateway to the cluster has its CLI.
     exposes: 'export-private-key',

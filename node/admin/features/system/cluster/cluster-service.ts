@@ -80,7 +80,7 @@ export function clusterService(
     const [view, details, log] = await mapErrors(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
-    const facts = { view, log, engine: details.engine };
+    const facts = { view, log, engine: details.etcdMembers };
     const members = buildMemberRows(facts, view.mode === 'single' ? null : await others.probes());
     const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
     return {
@@ -104,13 +104,13 @@ export function clusterService(
         ...pairAdvice(members, settings),
         ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
       ],
-      room: details.room,
+      room: details.storage,
       progress: details.progress,
       settling: details.settling,
       departure: await mapErrors(findDeparture(view)),
       switchover: await mapErrors(switchoverService.findSwitchover(view, details.hasFormerVoter)),
       divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
-      mayCallOff: details.mayCallOff,
+      mayCallOff: details.canCancelRecovery,
     };
   };
   const { findReplacement, ...replacementService } = createReplacementService(deps, loadBaseStatus);
@@ -121,8 +121,9 @@ export function clusterService(
         loadBaseStatus(),
         mapErrors(cluster.view()).then((view) => listUncopiedMessages(view, others)),
       ]);
-      const describe = status.condition === 'superseded' ? formatLeftBehindWarning : formatUncopiedWarning;
-      const uncopiedWarnings = settings.spool.shadow === 'off' ? [] : uncopied.map(describe);
+      const formatWarning =
+        status.condition === 'superseded' ? formatLeftBehindWarning : formatUncopiedWarning;
+      const uncopiedWarnings = settings.spool.shadow === 'off' ? [] : uncopied.map(formatWarning);
       const warnings = [...status.warnings, ...uncopiedWarnings];
       return { ...status, warnings, uncopied, replacement: await mapErrors(findReplacement(status)) };
     },

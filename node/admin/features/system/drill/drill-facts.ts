@@ -7,8 +7,8 @@ import type { AlertCode } from '#node/admin/server/api/alert-source.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import {
+  filterAssignedAddresses,
   localAddresses,
-  presentAddresses,
   stripCidrPrefix,
 } from '#node/platform/service-address/local-addresses.ts';
 import { addressesServedBy, serviceListeners } from '#node/platform/service-address/service-listeners.ts';
@@ -65,7 +65,7 @@ export function buildDrillFacts(
   };
   return {
     hostname,
-    holdsAddress: presentAddresses(service.addresses, localAddresses()).length > 0,
+    holdsAddress: filterAssignedAddresses(service.addresses, localAddresses()).length > 0,
     obstacles: [
       ...[...new Set(alerts.map(({ code }) => code))].map((alert) => drillNote('alert', { gateway, alert })),
       ...Object.entries(problems).flatMap(([code, applies]) =>
@@ -81,7 +81,7 @@ export function buildDrillFacts(
           );
           if (usesShared) return [server, `${shared?.certificate?.sha256}`];
           const names = certificate?.names.filter((name) => name !== hostname).toSorted();
-          return [server, source === 'none' || source === 'own-ca' ? source : `${names}`];
+          return [server, source === 'none' || source === 'own-ca' ? source : String(names)];
         }),
     ),
   };

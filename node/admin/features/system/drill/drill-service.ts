@@ -61,7 +61,7 @@ export interface DrillPlan {
 
 interface DrillDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 interface Member {
@@ -196,10 +196,10 @@ export function createFailoverDrill(
     endpoints: readonly Endpoint[],
     actor: Actor,
   ): Promise<DrillNote[]> {
-    const surveyed = (await collectFacts()).gateways;
-    const gateways = surveyed.map(({ name, hostname }) => ({ name, hostname }));
+    const members = (await collectFacts()).gateways;
+    const gateways = members.map(({ name, hostname }) => ({ name, hostname }));
     for (const gateway of drill.gateways) {
-      const member = surveyed.find(({ name }) => name === gateway);
+      const member = members.find(({ name }) => name === gateway);
       const round = { endpoints: [...endpoints], gateways, by: actor };
       const measurements = member?.isSelf
         ? await runLocalRound(round)

@@ -42,7 +42,10 @@ function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]):
     socket.on('error', () => {}).on('close', () => resolve(NO_RESPONSE));
     socket.on('data', (chunk: string) => {
       text += chunk;
-      if (text.length > GREETING_CHARS_MAX) return void socket.destroy();
+      if (text.length > GREETING_CHARS_MAX) {
+        socket.destroy();
+        return;
+      }
       const [, code, hostname] = /^(\d{3}) (\S*).*\r\n/m.exec(text) ?? [];
       if (code === undefined || socket.writableEnded) return;
       socket.end('QUIT\r\n');

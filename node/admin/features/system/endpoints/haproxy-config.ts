@@ -69,6 +69,9 @@ defaults
 const toIdentifier = (text: string): string => text.replace(/[^\w.-]/g, '_');
 const serverHost = ({ address, gateway }: Server): string => (isWildcard(address) ? gateway.host : address);
 
+const SMTP_PORT = 25;
+/** The first port to try if a listener's own is taken on the load balancer. */
+const FALLBACK_PORT = 2525;
 const ACME_PORT = 80;
 const servesAcmeChallenges = ({ service, name }: Endpoint): boolean =>
   service === 'crl' || (service === 'publish' && name === 'key-server-http');
@@ -116,15 +119,15 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
   function isUsable(server: Server): boolean {
     const { service, name, address, gateway, hasProxyProtocol } = server;
     const [section] = SERVICES[service] ?? [];
-    const place = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
+    const location = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
     // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
     const isLocal =
       isLoopback(address) && !isLoopback(gateway.host) && (gateways.length > 1 || !hasProxyProtocol);
     const localProblem = isLocal ? `listens only on ${address}` : null;
     const problem = isHost(serverHost(server)) ? localProblem : 'has no valid host name or address';
-    if (problem !== null) warnings.add(`${place} ${problem}, and is left out.`);
+    if (problem !== null) warnings.add(`${location} ${problem}, and is left out.`);
     else if (!hasProxyProtocol)
-      warnings.add(`${place} counts as down until you list the load balancer under its proxyProtocol.`);
+      warnings.add(`${location} counts as down until you list the load balancer under its proxyProtocol.`);
     return problem === null;
   }
 
@@ -140,9 +143,9 @@ export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readon
       let label = toIdentifier(service === 'inside' || service === 'outside' ? `smtp-${name}` : name);
       while (names.has(label)) label += '_';
       // Other mail servers connect to port 25, whatever port the first outside listener has.
-      let frontendPort = service === 'outside' && !ports.has(25) ? 25 : port;
+      let frontendPort = service === 'outside' && !ports.has(SMTP_PORT) ? SMTP_PORT : port;
       if (ports.has(frontendPort)) {
-        frontendPort = 2525;
+        frontendPort = FALLBACK_PORT;
         while (ports.has(frontendPort) || allServers.some((server) => server.port === frontendPort))
           frontendPort++;
         warnings.add(

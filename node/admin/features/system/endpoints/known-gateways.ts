@@ -22,7 +22,7 @@ type Reports = z.infer<typeof reportsSchema>;
 
 export interface GatewaysDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 const reportsPath = ({ layout }: GatewaysDeps): string => join(layout.web, 'endpoints.json');

@@ -87,8 +87,8 @@ export function exchangeCommands(hops: readonly Hop[]): string {
 export function sharedTlsName(hosts: readonly string[], serviceName: string | undefined): string {
   const [first = ''] = hosts;
   if (hosts.length <= 1) return first;
-  const [parent = '', ...others] = new Set(hosts.map((host) => host.slice(host.indexOf('.') + 1)));
-  return others.length === 0 && parent.includes('.') ? `*.${parent}` : (serviceName ?? first);
+  const [parent = '', ...otherParents] = new Set(hosts.map((host) => host.slice(host.indexOf('.') + 1)));
+  return otherParents.length === 0 && parent.includes('.') ? `*.${parent}` : (serviceName ?? first);
 }
 
 function dnsRecords(hosts: readonly string[], domains: readonly string[]): string {

@@ -12,7 +12,7 @@ import {
   machineStream,
 } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { markTakenEffect } from '#node/admin/server/api/downgrade-guard.ts';
+import { markCallIrreversible } from '#node/admin/server/api/downgrade-guard.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -36,7 +36,7 @@ export const readPendingActions = (deps: RecordDeps): PendingAction[] =>
 
 /** Resolves once the action is recorded, or after a timeout. */
 export async function recordAction(deps: RecordDeps, action: MachineAction, actor: Actor): Promise<void> {
-  markTakenEffect();
+  markCallIrreversible();
   writeDurable(
     pendingActionsPath(deps),
     JSON.stringify([...readPendingActions(deps), { act: action, by: actor }]),

@@ -48,7 +48,8 @@ export async function readMachineState(
     })),
     isSupervised: createSupervisorClient(layout).isAvailable(),
     bootedAtMs: Math.round(nowMs - uptime() * 1000),
-    load: loadavg()[1] ?? 0,
+    load: loadavg()[1] ?? 0, // The five-minute average.
+
     processors: availableParallelism(),
     memoryBytes: totalmem(),
     freeMemoryBytes: freemem(),

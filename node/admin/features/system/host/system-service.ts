@@ -56,7 +56,7 @@ const HOST_ACTION = definePeerRequest(
 
 interface SystemDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {

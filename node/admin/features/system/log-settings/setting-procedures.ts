@@ -60,7 +60,7 @@ function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Re
   );
 }
 
-function guard(
+function buildExposure(
   setting: Setting<unknown, DeciderRefusal>,
   field: string,
   action: ApprovableAction,
@@ -86,7 +86,7 @@ function changeProcedure(setting: Setting<unknown, DeciderRefusal>, declared: Ch
     ...access,
     scope: 'gateway',
     discloses: 'nothing',
-    ...(exposes && { exposes: guard(setting, field, exposes, harmless) }),
+    ...(exposes && { exposes: buildExposure(setting, field, exposes, harmless) }),
   })
     .input(z.strictObject(shape))
     .mutation(({ ctx, input }) => {
@@ -108,19 +108,19 @@ function derivedProcedures(setting: CheckedSetting): (readonly [name: string, An
 }
 
 /** The name of a setting's procedure within the topic, or never if it has none there. */
-type NameIn<Topic, Declared extends LogSetting, Kind extends string> =
+type ProcedureName<Topic, Declared extends LogSetting, Kind extends string> =
   Declared['admin'] extends Record<Kind, { name: `${Topic & string}.${infer Name}` }> ? Name : never;
 
 type Query<Input, Output> = TRPCQueryProcedure<{ input: Input; output: Output; meta: ProcedureMeta }>;
 type Mutation<Input, Output> = TRPCMutationProcedure<{ input: Input; output: Output; meta: ProcedureMeta }>;
 
 type SettingProcedures<Topic> = {
-  [Declared in LogSetting as NameIn<Topic, Declared, 'read'>]: Query<
+  [Declared in LogSetting as ProcedureName<Topic, Declared, 'read'>]: Query<
     void,
-    Fields<Declared, Declared['zero']>
+    Fields<Declared, Declared['initialState']>
   >;
 } & {
-  [Declared in LogSetting as NameIn<Topic, Declared, 'change'>]: Mutation<
+  [Declared in LogSetting as ProcedureName<Topic, Declared, 'change'>]: Mutation<
     Fields<Declared, z.input<InputSchema<Declared>>> & Reason<Declared>,
     void
   >;

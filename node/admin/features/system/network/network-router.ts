@@ -28,7 +28,7 @@ export const networkRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((services) => services.network.try)),
+    .mutation(forwardTo((services) => services.network.beginTrial)),
 
   keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(trialInput)

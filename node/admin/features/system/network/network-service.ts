@@ -90,7 +90,7 @@ export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
       return { state: await readNetwork('/'), readOnly, ...NO_TRIALS };
     },
     /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
-    async try(
+    async beginTrial(
       { change, seconds }: { change: NetworkChange; seconds: number },
       actor: Actor,
     ): Promise<{ readonly id: string }> {
@@ -124,6 +124,8 @@ export function createRollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon |
   let lastRecordedId = '';
   return async () => {
     const { last } = await loadTrials(daemon);
+    // `asked`: an operator reverted it, which `undo` has already recorded.
+
     if (!last || last.id === lastRecordedId || last.end === 'kept' || last.end === 'asked') return;
     const actor = {
       actor: 'system',

@@ -73,7 +73,7 @@ export function createRetention(deps: RetentionDeps): Retention {
       try {
         const clockMs = deps.nowMs();
         const earliestMs = Math.floor(clockMs - (deps.clock.uncertainty()?.earlierMs ?? 0));
-        if (!clock.accepts(clockMs) || Math.abs(earliestMs - lastPassMs) < HOUR_MS) return;
+        if (!clock.allowsDeletion(clockMs) || Math.abs(earliestMs - lastPassMs) < HOUR_MS) return;
         lastPassMs = earliestMs;
         await deps.removalLock.run(() => expire(earliestMs, signal));
         problem = null;

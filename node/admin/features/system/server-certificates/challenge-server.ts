@@ -39,7 +39,7 @@ const ACME_CHALLENGES = definePeerRequest(
 export interface ChallengeDeps {
   readonly settings: Settings;
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 /** The challenges of one order. */

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { draftSettings, settingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
+import { draftSettings, loadSettingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -26,20 +26,20 @@ const managedFilePaths = ({ serverCertificates }: Layout, server: ServerName): [
 export const usesManagedFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
   managedFilePaths(layout, server).includes(settings[server]?.tlsCertificate ?? '');
 
-type Entries = Readonly<Record<string, string | undefined>>;
+type SettingValues = Readonly<Record<string, string | undefined>>;
 
 /** `record` is called once the change is final, because this process may be restarted a moment later. */
 async function changeSettings(
   { settings, layout }: RecordDeps,
   server: ServerName,
-  entries: Entries,
+  entries: SettingValues,
   record: () => Promise<void>,
 ): Promise<InstallResult> {
   const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
   let rollback: { path: string; text: string };
   try {
     const draft = draftSettings(settings, changes);
-    rollback = { path: draft.file, text: settingsText(settings) };
+    rollback = { path: draft.file, text: loadSettingsText(settings) };
     writeSettings(draft);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;

@@ -66,7 +66,7 @@ export function createSharedInstaller(
   }
 
   /** Returns false if it has to wait for another gateway. */
-  async function write(
+  async function writeCertificateFile(
     server: SharedCertificateServer,
     certificate: SharedCertificate | null,
   ): Promise<boolean> {
@@ -116,7 +116,7 @@ export function createSharedInstaller(
       for (const server of SHARED_CERTIFICATE_SERVERS) {
         const certificate = settings[server] ? models.sharedCertificates.get(server).certificate : null;
         try {
-          if (!(await write(server, certificate))) continue;
+          if (!(await writeCertificateFile(server, certificate))) continue;
           waitingSinceMs.delete(server);
           if (!(await restart(server))) continue;
           states.set(server, { sha256: certificate?.sha256 ?? null, problem: '' });

@@ -65,6 +65,7 @@ const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 30_000;
 const ATTEMPT_TIMEOUT_MS = 8 * MINUTE_MS; // Less than the ten minutes that a gateway has for a shared certificate.
 const CLOCK_SKEW_MS = 5 * MINUTE_MS;
+const DNS_NAME_TAG = 2; // dNSName in GeneralName (RFC 5280 §4.2.1.6).
 
 const orderSchema = z.object({
   status: z.string(),
@@ -152,7 +153,7 @@ function buildCsr(
   names: readonly string[],
   key: { publicKey: KeyObject; privateKey: KeyObject },
 ): Promise<Uint8Array> {
-  const altNames = sequence(...names.map((name) => implicit(2, ia5String(name))));
+  const altNames = sequence(...names.map((name) => implicit(DNS_NAME_TAG, ia5String(name))));
   return writeCertificateRequest(
     {
       subject: writeName([]),
@@ -180,16 +181,17 @@ interface FinalisedOrder {
 export function createAcmeOrderer(ports: ConnectorPorts, openChallenges: OpenChallenges): OrderByAcme {
   const { nowMs } = ports;
   /** By the ID of the terms. The next attempt collects the certificate of a slow CA instead of ordering another. */
-  const processing = new Map<string, FinalisedOrder>();
+  const pendingOrders = new Map<string, FinalisedOrder>();
 
   return async (terms, signal, current) => {
     const deadlineMs = nowMs() + ATTEMPT_TIMEOUT_MS;
     const session = await openSession(ports, { ...terms, url: terms.directory }, terms);
     const context = { session, signal, nowMs, deadlineMs };
-    const order = processing.get(terms.id) ?? (await finaliseOrder(context, openChallenges, terms, current));
-    processing.delete(terms.id);
+    const order =
+      pendingOrders.get(terms.id) ?? (await finaliseOrder(context, openChallenges, terms, current));
+    pendingOrders.delete(terms.id);
     const { certificate, error } = await pollUntilSettled(context, order.url, orderSchema).catch((thrown) => {
-      if (thrown instanceof OrderPendingError) processing.set(terms.id, order);
+      if (thrown instanceof OrderPendingError) pendingOrders.set(terms.id, order);
       throw thrown;
     });
     if (!certificate)
@@ -244,6 +246,6 @@ async function placeOrder(
   return post(context, session.newOrder, { identifiers });
 }
 
-/** The time before which the CA does not want another attempt, or 0. */
+/** The time before which the CA does not want another attempt (`askAtMs`, from Retry-After), or 0. */
 export const requestedRetryTime = (error: unknown): number =>
   error instanceof AcmeError && 'askAtMs' in error.response ? (error.response.askAtMs ?? 0) : 0;

@@ -18,7 +18,7 @@ import { SERVERS, type ServerName } from './server-certificates-types.ts';
 
 export interface RenewalDeps extends RecordDeps {
   readonly nowMs: () => number;
-  readonly order: OrderByAcme;
+  readonly orderCertificate: OrderByAcme;
   readonly isRenewalAdvised: RenewalAdvice;
 }
 
@@ -57,7 +57,7 @@ async function runOrder(
   const isCurrent = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
   let saved = order;
   try {
-    const identity = await deps.order(order, signal, readIssuedCertificate(deps, server, order));
+    const identity = await deps.orderCertificate(order, signal, readIssuedCertificate(deps, server, order));
     if (!isCurrent()) return;
     const { validFromDate, validToDate } = identity.certificate;
     const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());

@@ -25,7 +25,9 @@ export interface SharedRenewalDeps extends Pick<ServiceDeps, 'log' | 'models' | 
   readonly ledger: Pick<ServiceDeps['ledger'], 'readStream' | 'append' | 'status'>;
   readonly gateway: string;
   readonly keys: Pick<SharedKeys, 'seal'>;
-  readonly order: (...request: [...Parameters<OrderByAcme>, server: string]) => ReturnType<OrderByAcme>;
+  readonly orderCertificate: (
+    ...request: [...Parameters<OrderByAcme>, server: string]
+  ) => ReturnType<OrderByAcme>;
   readonly isRenewalAdvised: RenewalAdvice;
 }
 
@@ -50,7 +52,7 @@ export const lastOrderProblem = (order: SharedOrder, nowMs: number): string =>
 export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortSignal) => Promise<void> {
   const { ledger, log, models, nowMs, gateway, keys } = deps;
   /** Results that are not recorded yet. A certificate is not ordered again because the majority was lost for a moment. */
-  const unrecorded = new Map<string, () => Promise<unknown>>();
+  const unrecordedResults = new Map<string, () => Promise<unknown>>();
 
   const firstObserved = new Map<string, { readonly attempt: string; readonly atMs: number }>();
 
@@ -88,16 +90,14 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
   async function runAttempt(server: string, order: SharedOrder, signal: AbortSignal): Promise<void> {
     const { id, attempts } = order;
     const reason = `ordered from ${order.directory}`;
-    if (
-      !(await executeCommand(
-        { type: 'BeginAttempt', server, expected: { id, attempts }, gateway, at: nowMs() },
-        reason,
-      ))
-    )
-      return;
+    const hasBegun = await executeCommand(
+      { type: 'BeginAttempt', server, expected: { id, attempts }, gateway, at: nowMs() },
+      reason,
+    );
+    if (!hasBegun) return;
     const expected: OrderVersion = { id, attempts: attempts + 1 };
     try {
-      const identity = await deps.order(
+      const identity = await deps.orderCertificate(
         order,
         AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS_MAX)]),
         findIssuedChain(server),
@@ -105,7 +105,7 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
       );
       const { validFromDate, validToDate } = identity.certificate;
       const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());
-      unrecorded.set(server, async () => {
+      unrecordedResults.set(server, async () => {
         const certificate = await keys.seal(identity, 'acme');
         await executeCommand(
           { type: 'CompleteAttempt', server, expected, certificate, dueAtMs, at: nowMs() },
@@ -115,23 +115,24 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
     } catch (error) {
       const problem = signal.aborted ? `${gateway} was stopped during the order` : (error as Error).message;
       log.error({ server, problem }, 'ACME certificate order failed');
-      const askedAtMs = requestedRetryTime(error);
-      unrecorded.set(server, () =>
-        executeCommand({ type: 'FailAttempt', server, expected, problem, askedAtMs, at: nowMs() }, reason),
+      const retryAtMs = requestedRetryTime(error);
+      unrecordedResults.set(server, () =>
+        executeCommand({ type: 'FailAttempt', server, expected, problem, retryAtMs, at: nowMs() }, reason),
       );
     }
   }
 
   async function recordResult(server: string): Promise<void> {
-    await unrecorded.get(server)?.();
-    unrecorded.delete(server);
+    await unrecordedResults.get(server)?.();
+    unrecordedResults.delete(server);
   }
 
   return async (signal) => {
-    for (const server of [
+    const servers = [
       ...SHARED_CERTIFICATE_SERVERS,
       ...models.sharedCertificates.hosts().map(({ key }) => key),
-    ]) {
+    ];
+    for (const server of servers) {
       await recordResult(server);
       const { order } = models.sharedCertificates.get(server);
       const yieldMs = order?.attempt?.gateway === gateway ? YIELD_MS : 0;

@@ -16,11 +16,13 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const POLL_MS = 6 * HOUR_MS; // §4.3.3: also after an error.
 const POLL_MS_MIN = MINUTE_MS; // §4.3.2
 const POLL_MS_MAX = DAY_MS;
-const PAUSE_MS = 12 * HOUR_MS; // A CA that wants every certificate replaced at once must not cause a loop.
+const MIN_RENEWAL_INTERVAL_MS = 12 * HOUR_MS; // A CA that wants every certificate replaced at once must not cause a loop.
 
-const instant = z.iso.datetime({ offset: true }).transform(Date.parse);
+const timestampSchema = z.iso.datetime({ offset: true }).transform(Date.parse);
 const infoSchema = z.object({
-  suggestedWindow: z.object({ start: instant, end: instant }).refine(({ start, end }) => start < end),
+  suggestedWindow: z
+    .object({ start: timestampSchema, end: timestampSchema })
+    .refine(({ start, end }) => start < end),
 });
 
 /** §4.1. Null if the first certificate in `pem` has no authority key identifier. */
@@ -76,7 +78,8 @@ export function createRenewalAdvice(ports: ConnectorPorts & { readonly log: Log 
       advice = { ...advice, nextCheckAtMs: nowMs() + POLL_MS, ...fresh };
       adviceByOrder.set(terms.id, advice);
     }
-    if (nowMs() < Math.max(advice.renewAtMs, (lastRenewedAtMs.get(terms.id) ?? 0) + PAUSE_MS)) return false;
+    if (nowMs() < Math.max(advice.renewAtMs, (lastRenewedAtMs.get(terms.id) ?? 0) + MIN_RENEWAL_INTERVAL_MS))
+      return false;
     lastRenewedAtMs.set(terms.id, nowMs());
     return true;
   };

@@ -127,20 +127,20 @@ function toServerRow(deps: ServiceDeps, server: ServerName, reports: GatewayRepo
 function toHostRows(deps: ServiceDeps, reports: GatewayReports, installer: HostInstaller): HostRow[] {
   const { pdf, sharedCertificates } = deps.models;
   return HOST_SERVERS.flatMap((server) => {
-    const used = [...pdf.templates()].flatMap(([domain, template]) => {
+    const templateHosts = [...pdf.templates()].flatMap(([domain, template]) => {
       const url = template[`${server}Url`];
       return url ? [{ domain, host: new URL(url).hostname }] : [];
     });
     const stored = sharedCertificates.hosts().filter((row) => row.server === server);
-    return [...new Set([...used, ...stored].map(({ host }) => host))].sort().map((host) => {
-      const domains = used.filter((row) => row.host === host).map(({ domain }) => domain);
+    return [...new Set([...templateHosts, ...stored].map(({ host }) => host))].sort().map((host) => {
+      const domains = templateHosts.filter((row) => row.host === host).map(({ domain }) => domain);
       const shared = toSharedRow(deps, hostKey(server, host), reports);
-      const isRemote = server === 'webmail' && shared?.certificate;
+      const runsOnWebmailServers = server === 'webmail' && shared?.certificate;
       return {
         server,
         host,
         domains,
-        shared: isRemote ? { ...shared, gateways: installer.webmailServerStates() } : shared,
+        shared: runsOnWebmailServers ? { ...shared, gateways: installer.webmailServerStates() } : shared,
       };
     });
   });
@@ -160,8 +160,8 @@ function requireSharingServer(deps: ServiceDeps, server: ServerName): SharedCert
 
 /**
  * Without an explicit choice, a request replaces what the server uses now. In a cluster, a first certificate is
- * shared if it is for the service name. One for other names than this gateway's is shared too, unless that would end the
- * option to downgrade.
+ * shared if it is for the service name. A certificate for names other than this gateway's is also shared,
+ * unless sharing it would raise the log format and so prevent a downgrade.
  */
 async function shouldShare(
   deps: ServiceDeps,
@@ -329,9 +329,9 @@ export function serverCertificatesService(
       const stored = getShared(server).certificate;
       // Without the stored key, files that include their own key can still be installed.
       const sharedKey = stored && request.shared !== false ? await keys.open(stored).catch(() => null) : null;
-      const inUse = [readOwnKey(deps, server), sharedKey].filter((key) => key !== null);
+      const keysInUse = [readOwnKey(deps, server), sharedKey].filter((key) => key !== null);
       const chains = [...readOwnChain(deps, server), ...parseChain(stored?.chain ?? '')];
-      const identity = readServerIdentity(bytes, password, inUse, nowMs(), chains);
+      const identity = readServerIdentity(bytes, password, keysInUse, nowMs(), chains);
       if (!otherName) checkNames(deps, server, identity.certificate);
       const names = subjectAltNames(identity.certificate);
       if (!(await shouldShare(deps, request, names))) {
@@ -396,12 +396,12 @@ export function serverCertificatesService(
         );
         return;
       }
-      const hasOwn = readAcmeOrder(layout, server) !== null;
-      if (shared === undefined && hasOwn && getShared(server).order)
+      const hasOwnOrder = readAcmeOrder(layout, server) !== null;
+      if (shared === undefined && hasOwnOrder && getShared(server).order)
         throw new AdminRefusal('not-allowed', 'serverCertificates.sharedOrLocal');
-      if (shared ?? !hasOwn) {
+      if (shared ?? !hasOwnOrder) {
         if (getShared(server).order) await executeCommand({ type: 'StopOrdering', server }, actor);
-      } else if (hasOwn) {
+      } else if (hasOwnOrder) {
         saveAcmeOrder(layout, server, null);
         await recordAction(deps, { type: 'ServerCertificateOrderEnded', server }, actor);
       }

@@ -20,6 +20,7 @@ export interface AcmeRow {
   readonly challengePort: number;
   /** When the next order is due. A time in the past means that it is in progress. */
   readonly dueAtMs: number;
+  /** Whether an order is in progress. */
   readonly isUnderWay: boolean;
   /** Why the last order failed; empty if it did not. */
   readonly problem: string;
@@ -52,6 +53,7 @@ export interface ServerRow {
   readonly source: 'none' | 'own-ca' | 'files' | 'uploaded' | 'acme';
   /** Null if there is none or it cannot be read. */
   readonly certificate: ServerCertificateSummary | null;
+  /** Whether the built-in CA can issue this server's certificate. */
   readonly mayUseOwnAuthority: boolean;
   readonly acme: AcmeRow | null;
   /** Whether a shared certificate is possible: in a cluster, for every server but a webmail server that is not built in. */

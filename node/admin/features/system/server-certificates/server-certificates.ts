@@ -27,15 +27,15 @@ export function createServerCertificates(
   const hosts = createHostInstaller(deps, keys);
   const status = createSharedStatus(deps, installer, hosts);
   const acme = {
-    order: createAcmeOrderer(deps, challenges.open),
+    orderCertificate: createAcmeOrderer(deps, challenges.open),
     isRenewalAdvised: createRenewalAdvice(deps),
   };
   const orderForWebmail = createAcmeOrderer(
     deps,
     hosts.servesChallenges('webmail') ? hosts.openChallenges : challenges.open,
   );
-  const order: SharedRenewalDeps['order'] = (terms, signal, current, server) =>
-    (server.startsWith('webmail/') ? orderForWebmail : acme.order)(terms, signal, current);
+  const orderCertificate: SharedRenewalDeps['orderCertificate'] = (terms, signal, current, server) =>
+    (server.startsWith('webmail/') ? orderForWebmail : acme.orderCertificate)(terms, signal, current);
   const alerts: AlertSource = async (nowMs) => [...renewalAlerts(deps), ...(await status.alerts(nowMs))];
   return {
     service: serverCertificatesService(deps, keys, status.reports, hosts),
@@ -43,7 +43,13 @@ export function createServerCertificates(
     async renewOwn(signal: AbortSignal) {
       if (!isChangingSettings()) await renewDueCertificates({ ...deps, ...acme }, signal);
     },
-    renewShared: createSharedRenewalJob({ ...deps, gateway: deps.settings.node, keys, ...acme, order }),
+    renewShared: createSharedRenewalJob({
+      ...deps,
+      gateway: deps.settings.node,
+      keys,
+      ...acme,
+      orderCertificate,
+    }),
     installShared: installer.poll,
     installHosts: hosts.poll,
     peerHandlers: [challenges.peerHandler, status.peerHandler],

@@ -49,17 +49,17 @@ export function createSharedStatus(
   hosts: Pick<HostInstaller, 'getState'>,
 ) {
   const { settings, models, ledger, gateways, others } = deps;
-  const ownReport = (): Report =>
+  const buildOwnReport = (): Report =>
     Object.fromEntries([
       ...SHARED_CERTIFICATE_SERVERS.filter((server) => settings[server]).map((server) => [
         server,
         { ...installer.getState(server), ownNames: ownCertificateNames(settings, server) },
       ]),
-      ...hostStates()
+      ...listHostStates()
         .filter(({ server }) => server === 'portal' && settings.portal)
         .map(({ key, state }) => [key, { ...state, ownNames: [] }]),
     ]);
-  const hostStates = () =>
+  const listHostStates = () =>
     models.sharedCertificates.hosts().map(({ key, server, certificate }) => ({
       key,
       server,
@@ -96,16 +96,16 @@ export function createSharedStatus(
     async reports(): Promise<GatewayReports> {
       const responses = await gateways.queryAll((node) => sendRequest(others, node, SHARED_CERTIFICATES, {}));
       const remote = responses.map(({ name, response }) => ({ name, report: response }));
-      return [{ name: settings.node, report: ownReport() }, ...remote];
+      return [{ name: settings.node, report: buildOwnReport() }, ...remote];
     },
-    peerHandler: peerHandler(SHARED_CERTIFICATES, ownReport),
+    peerHandler: peerHandler(SHARED_CERTIFICATES, buildOwnReport),
     alerts: async (nowMs: number): Promise<Alert[]> =>
       (
         await Promise.all([
           ...SHARED_CERTIFICATE_SERVERS.map((server) =>
             collectAlerts(server, installer.getState(server).problem, nowMs),
           ),
-          ...hostStates().map(({ key, state }) => collectAlerts(key, state.problem, nowMs)),
+          ...listHostStates().map(({ key, state }) => collectAlerts(key, state.problem, nowMs)),
         ])
       ).flat(),
   };

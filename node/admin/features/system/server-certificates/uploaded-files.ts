@@ -28,38 +28,38 @@ interface Contents {
   readonly keys: KeyObject[];
 }
 
-const wrongPassword = (): AdminRefusal =>
+const wrongPasswordError = (): AdminRefusal =>
   new AdminRefusal('wrong-password', 'serverCertificates.wrongPassword');
 
 function parsePrivateKey(bytes: Uint8Array, passphrase: string): KeyObject {
   const key = Buffer.from(bytes);
   const derTypes = ['pkcs8', 'pkcs1', 'sec1'] as const;
-  const derForms = derTypes.map((type) => ({ key, passphrase, type, format: 'der' as const }));
-  for (const form of [{ key, passphrase }, ...derForms]) {
+  const derInputs = derTypes.map((type) => ({ key, passphrase, type, format: 'der' as const }));
+  for (const keyInput of [{ key, passphrase }, ...derInputs]) {
     try {
-      return createPrivateKey(form);
+      return createPrivateKey(keyInput);
     } catch {
       // Try the next format.
     }
   }
   throw key.includes('ENCRYPTED')
-    ? wrongPassword()
+    ? wrongPasswordError()
     : new AdminRefusal('malformed', 'serverCertificates.unreadableKey');
 }
 
 function readContents(files: readonly Uint8Array[], password: string): Contents {
   const contents: Contents = { certificates: [], keys: [] };
-  const add = (der: Uint8Array): number => contents.certificates.push(new X509Certificate(der));
+  const addCertificate = (der: Uint8Array): number => contents.certificates.push(new X509Certificate(der));
   for (const part of files.flatMap(readKeyFile)) {
     if (part.kind === 'unreadable')
       throw new AdminRefusal('malformed', 'general.named', { name: part.name, problem: `${part.reason}.` });
     if (part.kind === 'private-key') contents.keys.push(parsePrivateKey(part.octets, password));
     if (part.kind === 'certificates')
-      for (const { der } of parseReadableCertificates([part.octets])) add(der);
+      for (const { der } of parseReadableCertificates([part.octets])) addCertificate(der);
     if (part.kind !== 'pkcs12') continue;
     const { keys, certificates } = readPkcs12(part.octets, password);
     contents.keys.push(...keys.map(({ pkcs8 }) => parsePrivateKey(pkcs8, '')));
-    for (const der of certificates) add(der);
+    for (const der of certificates) addCertificate(der);
   }
   return contents;
 }
@@ -69,7 +69,7 @@ function parseFiles(files: readonly Uint8Array[], password: string): Contents {
     return readContents(files, password);
   } catch (error) {
     if (error instanceof AdminRefusal) throw error;
-    if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPassword();
+    if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPasswordError();
     throw new AdminRefusal('malformed', 'serverCertificates.unreadableFile', {
       detail: (error as Error).message,
     });
@@ -81,12 +81,12 @@ const isIssuerOf = (issuer: X509Certificate, certificate: X509Certificate): bool
 
 /** RFC 8446 §4.4.2: each certificate certifies the previous one. The root is omitted, since clients that trust it have it. */
 function buildChain(
-  first: X509Certificate,
+  leaf: X509Certificate,
   candidates: readonly X509Certificate[],
   nowMs: number,
 ): X509Certificate[] {
-  const chain = [first];
-  for (let last = first; !isIssuerOf(last, last); ) {
+  const chain = [leaf];
+  for (let last = leaf; !isIssuerOf(last, last); ) {
     const subject = last;
     const next = candidates.find(
       (candidate) =>

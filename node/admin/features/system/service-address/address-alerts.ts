@@ -1,7 +1,7 @@
 /** Alerts about the virtual IP addresses. */
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
-import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
+import { filterAssignedAddresses } from '#node/platform/service-address/local-addresses.ts';
 import type { AddressMonitor } from './address-monitor.ts';
 import { describeListener, type ReportRow, toAddressState } from './address-report.ts';
 import type { AddressProblem } from './address-types.ts';
@@ -17,12 +17,12 @@ const PROBLEM_ALERTS = {
 function holderAlerts(rows: readonly ReportRow[]): Alert[] {
   const localReport = rows[0]?.report;
   if (!localReport) return [];
-  // If keepalived here could take the addresses and does not, it receives advertisements from their holder.
+  // If the local keepalived is healthy but has not taken the addresses, an unreachable gateway holds them.
   const isHeldElsewhere =
     rows.some(({ report }) => report === null) && localReport.standing !== null && !localReport.problem;
   const alerts = localReport.service.addresses.flatMap((address) => {
     const names = rows.flatMap(({ name, report }) =>
-      report && presentAddresses([address], report.local).length > 0 ? [name] : [],
+      report && filterAssignedAddresses([address], report.local).length > 0 ? [name] : [],
     );
     if (names.length > 1) return [createAlert('red', 'address-twice', { address, names: names.join(', ') })];
     return names.length === 0 && !isHeldElsewhere ? [createAlert('red', 'address-unheld', { address })] : [];

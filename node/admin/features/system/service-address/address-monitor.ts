@@ -33,36 +33,36 @@ const REQUIRED_PROCESSES: readonly ProcessName[] = ['ledger', 'keys', 'protect',
 
 interface MonitorDeps extends ProcessContext {
   readonly gateways: Pick<OtherGateways, 'queryAll' | 'isMember'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   /** The helper's socket. Without it, the administrator runs keepalived. */
   readonly socket: string | undefined;
 }
 
 export type AddressMonitor = ReturnType<typeof createAddressMonitor>;
 
-export function createAddressMonitor({ settings, layout, gateways, others, socket }: MonitorDeps) {
+export function createAddressMonitor({ settings, layout, gateways, peerProxy, socket }: MonitorDeps) {
   const { name: _, ...service } = settings.service;
   const hasAddresses = service.addresses.length > 0;
   /** Each gateway's VRRP source address by node ID, for when it is down. Exists while the helper may be running. */
   const peersFile = join(layout.web, 'vrrp-peers.json');
   let peers = readJsonFile(peersFile, z.record(z.string(), ipAddressSchema)) ?? {};
-  let helper: Pick<AddressReport, 'standing' | 'problem'> = { standing: null, problem: null };
-  let mayBeRunning = existsSync(peersFile);
+  let helperState: Pick<AddressReport, 'standing' | 'problem'> = { standing: null, problem: null };
+  let mayHelperBeRunning = existsSync(peersFile);
   let recentPolls: readonly (readonly ReportRow[])[] = [];
 
-  const ownReport = (): AddressReport => ({
+  const buildOwnReport = (): AddressReport => ({
     service,
     local: localAddresses(),
     listeners: serviceListeners(settings),
     isManaged: socket !== undefined,
     hasKeepalived: findKeepalived() !== undefined,
-    ...helper,
+    ...helperState,
   });
 
   async function pollGateways(): Promise<(ReportRow & { node: string })[]> {
-    const responses = await gateways.queryAll((node) => sendRequest(others, node, SERVICE_ADDRESS, {}));
+    const responses = await gateways.queryAll((node) => sendRequest(peerProxy, node, SERVICE_ADDRESS, {}));
     return [
-      { node: '', name: settings.node, isThis: true, report: ownReport() },
+      { node: '', name: settings.node, isThis: true, report: buildOwnReport() },
       ...responses.map(({ node, name, response }) => ({ node, name, isThis: false, report: response })),
     ];
   }
@@ -103,17 +103,23 @@ export function createAddressMonitor({ settings, layout, gateways, others, socke
   async function runHeartbeat(path: string): Promise<void> {
     // Without its peers, a gateway could take the addresses from one that has them.
     if (hasAddresses && (gateways.isMember === null || !existsSync(peersFile))) return;
-    const isTaken = recentPolls[0]?.slice(1).some(({ report }) => report?.problem?.code === 'own-address');
-    if (hasAddresses && gateways.isMember && !isTaken) {
-      mayBeRunning = true;
-      helper = await sendHeartbeat(path, { plan: buildPlan(), isComplete: await areProcessesUp() }).catch(
-        (error: Error) => ({ standing: null, problem: { code: 'helper-down', detail: error.message } }),
-      );
-    } else if (mayBeRunning) {
+    const hasAddressConflict = recentPolls[0]
+      ?.slice(1)
+      .some(({ report }) => report?.problem?.code === 'own-address');
+    if (hasAddresses && gateways.isMember && !hasAddressConflict) {
+      mayHelperBeRunning = true;
+      helperState = await sendHeartbeat(path, {
+        plan: buildPlan(),
+        isComplete: await areProcessesUp(),
+      }).catch((error: Error) => ({
+        standing: null,
+        problem: { code: 'helper-down', detail: error.message },
+      }));
+    } else if (mayHelperBeRunning) {
       // Only once, because each heartbeat makes systemd start the helper.
       await sendHeartbeat(path, { plan: null, isComplete: false });
-      mayBeRunning = false;
-      helper = { standing: null, problem: null };
+      mayHelperBeRunning = false;
+      helperState = { standing: null, problem: null };
       if (!hasAddresses) rmSync(peersFile, { force: true });
     }
   }
@@ -127,10 +133,10 @@ export function createAddressMonitor({ settings, layout, gateways, others, socke
     /** The last two polls, newest first. Empty without virtual addresses. */
     recentPolls: (): readonly (readonly ReportRow[])[] => recentPolls,
     plan: buildPlan,
-    peerHandlers: [peerHandler(SERVICE_ADDRESS, ownReport)],
+    peerHandlers: [peerHandler(SERVICE_ADDRESS, buildOwnReport)],
     jobs: [
       ...(hasAddresses ? [createJob('poll the service address', POLL_INTERVAL_MS, refreshPeers)] : []),
-      ...(socket && (hasAddresses || mayBeRunning)
+      ...(socket && (hasAddresses || mayHelperBeRunning)
         ? [createJob('send heartbeats to keepalived', HEARTBEAT_MS, () => runHeartbeat(socket))]
         : []),
     ],

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { HEALTH_LEVELS } from '#node/host/address/address-port.ts';
 import { placeAddresses } from '#node/host/address/placement.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
-import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
+import { filterAssignedAddresses } from '#node/platform/service-address/local-addresses.ts';
 import { addressesServedBy, type ServiceListener } from '#node/platform/service-address/service-listeners.ts';
 import type { GatewayAddressState } from './address-types.ts';
 
@@ -27,6 +27,7 @@ export const addressReportSchema = z.object({
   /** Whether it has a helper that runs keepalived. */
   isManaged: z.boolean(),
   hasKeepalived: z.boolean(),
+  /** Its health level in the VRRP election. */
   standing: z.enum(HEALTH_LEVELS).nullable(),
   problem: z.object({ code: z.enum(PROBLEMS), detail: z.string() }).nullable(),
 });
@@ -35,6 +36,7 @@ export type AddressReport = z.infer<typeof addressReportSchema>;
 
 export interface ReportRow {
   readonly name: string;
+  /** Whether this row describes the local gateway. */
   readonly isThis: boolean;
   readonly report: AddressReport | null;
 }
@@ -55,7 +57,7 @@ export function toAddressState({
   const isPlaced = placement !== null && 'addresses' in placement;
   return {
     addresses,
-    held: presentAddresses(addresses, local),
+    held: filterAssignedAddresses(addresses, local),
     interface: isPlaced ? placement.addresses[0].device : null,
     namedInterface: service.interface ?? null,
     priority,

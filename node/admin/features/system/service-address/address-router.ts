@@ -23,7 +23,7 @@ const requestSchema = z.strictObject({
 
 export type AddressRequest = z.infer<typeof requestSchema>;
 
-const readAddress = read({
+const readProcedure = read({
   access: 'cluster',
   roles: ['system-operator', 'network-operator'],
   alsoIn: ['network'],
@@ -31,7 +31,7 @@ const readAddress = read({
   past: false,
   discloses: 'nothing',
 });
-const changeAddress = change({
+const changeProcedure = change({
   access: 'network',
   scope: 'gateway',
   discloses: 'nothing',
@@ -40,15 +40,15 @@ const changeAddress = change({
 });
 
 export const serviceAddressRouter = router({
-  status: readAddress.query(({ ctx }) => ctx.services.serviceAddress.status()),
-  keepalived: readAddress.query(({ ctx }) => ctx.services.serviceAddress.keepalived()),
-  check: readAddress
+  status: readProcedure.query(({ ctx }) => ctx.services.serviceAddress.status()),
+  keepalived: readProcedure.query(({ ctx }) => ctx.services.serviceAddress.keepalived()),
+  check: readProcedure
     .input(requestSchema)
     .mutation(({ ctx, input }) => ctx.services.serviceAddress.check(input)),
-  set: changeAddress
+  set: changeProcedure
     .input(requestSchema.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.serviceAddress.set)),
-  remove: changeAddress
+  remove: changeProcedure
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.serviceAddress.remove(actorFromContext(ctx, input.reason))),
 });

@@ -15,7 +15,7 @@ import type { AddressRequest } from './address-router.ts';
 import type { AddressWarning, ServiceAddressStatus } from './address-types.ts';
 import { gatewayWarnings, nameWarnings } from './address-warnings.ts';
 
-const PER_GATEWAY = ['interface', 'priority'];
+const PER_GATEWAY_KEYS = ['interface', 'priority'];
 
 const providedEntries = ({ gateway: _, ...values }: AddressRequest): [string, unknown][] =>
   Object.entries(values).filter(([, value]) => value !== undefined);
@@ -37,9 +37,11 @@ export function serviceAddressService(
       throw new AdminRefusal('malformed', quotedText([...new Set(problems)].join('\n')));
     }
     const { gateway } = request;
-    if (gateway !== undefined && provided.some(([key]) => !PER_GATEWAY.includes(key)))
+    if (gateway !== undefined && provided.some(([key]) => !PER_GATEWAY_KEYS.includes(key)))
       throw new AdminRefusal('not-allowed', 'virtualAddress.notPerGateway');
-    const rows = (await monitor.pollGateways()).filter(({ name }) => name === (gateway ?? name));
+    const rows = (await monitor.pollGateways()).filter(
+      ({ name }) => gateway === undefined || name === gateway,
+    );
     if (rows.length === 0) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway: gateway ?? '' });
     const { name, addresses, interface: device } = parsed.data;
     const proposal = {
@@ -78,7 +80,8 @@ export function serviceAddressService(
       const scope = state.isMember ? sharedScope : 'file';
       const changes = providedEntries(request).flatMap(([key, value]): RequestedEntry[] => {
         const name = `service.${key}`;
-        const appliesLocally = gateway === undefined ? !PER_GATEWAY.includes(key) : gateway === settings.node;
+        const appliesLocally =
+          gateway === undefined ? !PER_GATEWAY_KEYS.includes(key) : gateway === settings.node;
         // An entry from before the cluster was created would override the shared one.
         const isInFile = state.entries.some((entry) => entry.name === name && entry.source === 'file');
         return [

@@ -30,6 +30,7 @@ export interface GatewayAddressState {
 
 export interface GatewayAddressRow {
   readonly name: string;
+  /** Whether this is the gateway that serves the request. */
   readonly isThis: boolean;
   /** Null if it does not respond, or runs an older version. */
   readonly state: GatewayAddressState | null;
@@ -44,7 +45,7 @@ export interface ServiceAddressStatus {
   readonly gateways: readonly GatewayAddressRow[];
 }
 
-/** What a proposed service address would lack. */
+/** A problem that a proposed service address would cause. */
 export interface AddressWarning {
   /**
    * `no-interface`, `no-smtp`: for the address in `detail`. `unreachable`: the listener in `detail` would not answer on

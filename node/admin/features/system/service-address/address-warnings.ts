@@ -1,7 +1,7 @@
 /** Checks a proposed service address against the gateways, and against what is bound to their own names. */
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceSettings } from '#node/platform/config/service-settings.ts';
-import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
+import { filterAssignedAddresses } from '#node/platform/service-address/local-addresses.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { describeListener, type ReportRow, toAddressState } from './address-report.ts';
 import type { AddressWarning } from './address-types.ts';
@@ -18,12 +18,17 @@ export function gatewayWarnings({ name, report }: ReportRow, proposal: Proposal)
   if (report === null) return proposal.addresses?.length === 0 ? [] : [warning('silent')];
   const service = { ...report.service, ...proposal };
   if (service.addresses.length === 0) return [];
-  const virtual = report.problem?.code === 'own-address' ? [] : report.service.addresses;
-  const local = report.local.filter((address) => presentAddresses(virtual, [address]).length === 0);
-  const [taken] = presentAddresses(service.addresses, local);
+  const virtualAddresses = report.problem?.code === 'own-address' ? [] : report.service.addresses;
+  const local = report.local.filter(
+    (address) => filterAssignedAddresses(virtualAddresses, [address]).length === 0,
+  );
+  const [conflictingAddress] = filterAssignedAddresses(service.addresses, local);
   // Where the administrator runs keepalived, it may have assigned the address already.
-  if (taken !== undefined && report.isManaged)
-    throw new AdminRefusal('not-allowed', 'virtualAddress.taken', { address: taken, gateway: name });
+  if (conflictingAddress !== undefined && report.isManaged)
+    throw new AdminRefusal('not-allowed', 'virtualAddress.taken', {
+      address: conflictingAddress,
+      gateway: name,
+    });
   const { problem, unreachable, withoutSmtp } = toAddressState({ ...report, service, local, problem: null });
   if (problem) return [warning('no-interface', problem.detail)];
   return [
@@ -42,8 +47,8 @@ export function nameWarnings(
 ): AddressWarning[] {
   const urlHostname = (url: string): string | undefined => URL.parse(url)?.hostname;
   const isServiceName = (url: string): boolean => urlHostname(url) === name;
-  const pages = signIn.settings.provider?.pages;
-  const lacksPasskey = signIn.findOperator(
+  const signInUrls = signIn.settings.provider?.pages;
+  const operatorWithoutPasskey = signIn.findOperator(
     ({ passkeys }) => passkeys.length > 0 && !passkeys.some(({ origin }) => isServiceName(origin)),
   );
   const crlUrl = [...authorities.authorities()]
@@ -55,8 +60,8 @@ export function nameWarnings(
     detail,
   });
   return [
-    ...(lacksPasskey === null ? [] : [warning('passkeys', name)]),
-    ...(pages && !pages.some(isServiceName) ? [warning('sign-on', name)] : []),
+    ...(operatorWithoutPasskey === null ? [] : [warning('passkeys', name)]),
+    ...(signInUrls && !signInUrls.some(isServiceName) ? [warning('sign-on', name)] : []),
     ...(crlUrl === undefined ? [] : [warning('crl', crlUrl)]),
   ];
 }

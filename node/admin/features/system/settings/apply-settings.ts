@@ -15,9 +15,9 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
+  loadSettingsText,
   restorePreviousSettings,
   type SettingsDraft,
-  settingsText,
   writeSettings,
 } from '#node/platform/config/edit-settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
@@ -44,7 +44,7 @@ export interface SettingsApplier {
 export const formatRestartProblem = ({ failed }: RestartReport): string =>
   withoutPasswords(failed.map(({ name, problem }) => `${name}: ${problem}`).join('\n'));
 
-export function recordShared(
+export function recordSharedSettings(
   deps: ServiceDeps,
   change: Pick<ChangePlan, 'values' | 'revision'> & { readonly makesDefault: boolean },
   actor: Actor,
@@ -62,13 +62,13 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
   async function recordRollback(problem: string): Promise<SettingsOutcome> {
     const at = Date.now();
     const meta = { requestId: randomUUID(), actor: 'system', reason: 'the settings change failed', atMs: at };
-    await execute(ledger, settingsDecider, stream, { type: 'PutBackSettings', problem, at }, meta).catch(
+    await execute(ledger, settingsDecider, stream, { type: 'RollBackSettings', problem, at }, meta).catch(
       (error: Error) => log.error({ error: error.message }, 'cannot record the settings rollback'),
     );
     return { kind: 'put-back', problem };
   }
 
-  /** If this process was restarted, only its successor can learn the result. */
+  /** Waits for a pending restart and records a rollback, if any. The restart may have replaced this process. */
   async function awaitRestart(): Promise<void> {
     let lastRestart = await supervisor.lastRestart();
     while (lastRestart?.webFollows) {
@@ -79,7 +79,7 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = await loadState(ledger, settingsDecider, stream);
     const currentValues = new Map(
-      listSettingsEntries(settingsText(settings), readSharedFile(settings.data).values).map(
+      listSettingsEntries(loadSettingsText(settings), readSharedFile(settings.data).values).map(
         ({ name, value }) => [name, value],
       ),
     );
@@ -137,7 +137,7 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
           throw new AdminRefusal('not-allowed', 'settings.fileNotWritable', { file: draft.file });
         await beforeWrite();
         if (values.length === 0) return changeFile(draft, actor);
-        await recordShared(
+        await recordSharedSettings(
           deps,
           { values, revision, makesDefault: false },
           { ...actor, ...metaForStep(actor, 'shared') },

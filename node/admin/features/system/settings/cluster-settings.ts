@@ -24,7 +24,7 @@ import { createSharedFollower } from './follow-shared.ts';
 import { isMember } from './plan-change.ts';
 import type { GatewayDifference, SettingsComparison } from './settings-types.ts';
 
-/** Gateways that cannot read it neither share nor report settings. */
+/** The log format that introduced shared settings. Older gateways neither share nor report them. */
 export const SHARING_FORMAT = findLogFormat({ kind: 'SharedSettingsChanged', schema: 1 }) ?? 1;
 
 /** A gateway can lose its lease while it restarts, so it counts as down only after this long. */
@@ -34,7 +34,7 @@ const SETTINGS_REPORT = definePeerRequest('settings', z.object({}), reportSchema
 
 interface ClusterSettingsDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
@@ -71,48 +71,48 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
     ...deps,
     applier,
     supervisor: createSupervisorClient(layout),
-    queryOthers: async () =>
+    queryPeers: async () =>
       (await loadOtherReports())
         .filter(({ isDown }) => !isDown)
         .map(({ name, report }) => ({ name, progress: report })),
   });
 
-  const ownReport = async () =>
+  const buildOwnReport = async () =>
     buildSettingsReport(settings, readSharedFile(settings.data).values, await follower.progress());
 
   /** This gateway first. */
-  async function reports(): Promise<GatewayReport[]> {
+  async function loadReports(): Promise<GatewayReport[]> {
     const remote = isMember(settings) ? await loadOtherReports() : [];
     const local = {
       name: settings.node,
       site: settings.cluster.site,
       isDown: false,
-      report: await ownReport(),
+      report: await buildOwnReport(),
     };
     return [local, ...remote];
   }
 
   async function compare(): Promise<SettingsComparison> {
-    const gatewayReports = await reports();
+    const gatewayReports = await loadReports();
     const { revision } = await follower.current();
     differences = findDifferences(gatewayReports, revision);
     return { gateways: gatewayReports.map((gateway) => toGatewaySettings(gateway, revision)), differences };
   }
 
-  const background = { runAtStart: true, detached: true };
+  const jobOptions = { runAtStart: true, detached: true };
   const jobs: Job[] = [
-    { name: 'apply shared settings', intervalMs: SECOND_MS / 2, ...background, run: follower.poll },
+    { name: 'apply shared settings', intervalMs: SECOND_MS / 2, ...jobOptions, run: follower.poll },
     {
       name: 'compare settings between gateways',
       intervalMs: 10 * SECOND_MS,
-      ...background,
+      ...jobOptions,
       run: () => isMember(settings) && compare(),
     },
   ];
 
   return {
     follower,
-    reports,
+    loadReports,
     compare,
     jobs,
     alerts(): Alert[] {
@@ -122,7 +122,7 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
         ...(problem === '' ? [] : [createAlert('amber', 'settings-not-applied', { problem })]),
       ];
     },
-    peerHandlers: [peerHandler(SETTINGS_REPORT, ownReport)],
+    peerHandlers: [peerHandler(SETTINGS_REPORT, buildOwnReport)],
   };
 }
 

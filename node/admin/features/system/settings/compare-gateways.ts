@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { applicableScopes, type SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { ENTRY_NAMES, isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
-import { settingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -44,7 +44,7 @@ function readTrustedCas(path: string | undefined): string | null {
 
 function createSourceLookup(running: Settings, values: readonly SharedValue[]): (name: string) => string {
   try {
-    const lookup = createValueLookup(settingsText(running), values);
+    const lookup = createValueLookup(loadSettingsText(running), values);
     return (name) => lookup(name).source;
   } catch (error) {
     if (error instanceof SettingsError) return () => 'file';
@@ -63,12 +63,16 @@ export function buildSettingsReport(
     return [name, { source: getSource(name), digest }];
   });
   // These cannot be shared, but decide whether a gateway can deliver.
-  const inFile = Object.entries({
+  const fileOnlyEntries = Object.entries({
     tryOut: running.tryOut,
     'send.tlsCaFile': readTrustedCas(running.send.tlsCaFile),
     'fetch.tlsCaFile': readTrustedCas(running.fetch.tlsCaFile),
   }).map(([name, value]) => [name, { source: 'file', digest: hashValue(value) }]);
-  return { ...progress, site: running.cluster.site, entries: Object.fromEntries([...entries, ...inFile]) };
+  return {
+    ...progress,
+    site: running.cluster.site,
+    entries: Object.fromEntries([...entries, ...fileOnlyEntries]),
+  };
 }
 
 /** Leaves out overrides for a site or gateway, and gateways that are about to restart with the current settings. */

@@ -17,7 +17,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { ENTRY_NAMES, isShareable } from '#node/platform/config/declared-settings.ts';
-import { settingsFilePath, settingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText, settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { formatSharedFile, readSharedFile, type SharedFile } from '#node/platform/config/shared-file.ts';
@@ -29,7 +29,7 @@ import { isMember } from './plan-change.ts';
 import { withoutPasswords } from './settings-entries.ts';
 import type { ApplyState } from './settings-types.ts';
 
-/** How long a gateway waits for each other one, in case that one's admin server stays down. */
+/** How long to wait for each preceding gateway, in case its admin server stays down. */
 const TURN_TIMEOUT_MS = MINUTE_MS;
 const UNKNOWN_PROBLEM = 'A process did not start. The log says why.';
 
@@ -40,24 +40,24 @@ export interface Progress {
   readonly problem: string;
 }
 
-export interface FollowDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'log' | 'ledger'> {
+export interface SharedFollowerDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'log' | 'ledger'> {
   readonly models: Pick<ServiceDeps['models'], 'position'>;
   readonly cluster: Pick<ClusterClient, 'view'>;
   readonly applier: Pick<SettingsApplier, 'isBusy' | 'runExclusive'>;
   readonly supervisor: Pick<SupervisorClient, 'reload' | 'lastRestart'>;
   /** The other gateways that may be running. `progress` is null if one does not respond. */
-  queryOthers(): Promise<readonly { readonly name: string; readonly progress: Progress | null }[]>;
+  queryPeers(): Promise<readonly { readonly name: string; readonly progress: Progress | null }[]>;
 }
 
 export const isApplied = (file: SharedFile, { revision, values }: SharedSettings): boolean =>
   file.revision === revision && isDeepStrictEqual(file.values, values);
 
-export function createSharedFollower(deps: FollowDeps) {
+export function createSharedFollower(deps: SharedFollowerDeps) {
   const { settings, layout, log, ledger, models, applier, supervisor } = deps;
   let cached: { position: bigint; shared: SharedSettings } | null = null;
   let failure: { revision: number; problem: string } | null = null;
   let waitingSinceMs: number | null = null;
-  let hasTried = false;
+  let hasAttemptedRestart = false;
   /** Set if the settings are written, but there is no supervisor to restart the processes. */
   let restartAdvice = '';
 
@@ -72,10 +72,10 @@ export function createSharedFollower(deps: FollowDeps) {
 
   /** Throws if this gateway cannot run with these shared settings. */
   function resolveSettings({ values }: SharedSettings): { next: Settings; version: string } {
-    const [forbidden] = values.flatMap((value) => findSharingProblem(value) ?? []);
-    if (forbidden) throw new Error(forbidden);
+    const [sharingProblem] = values.flatMap((value) => findSharingProblem(value) ?? []);
+    if (sharingProblem) throw new Error(sharingProblem);
     const file = settingsFilePath(settings);
-    const text = settingsText(settings);
+    const text = loadSettingsText(settings);
     const next = parseSettingsText({ text, findEncodingLoss: () => null }, file, file, settings.data, values);
     return { next, version: hashVersion(text + JSON.stringify(values)) };
   }
@@ -101,17 +101,17 @@ export function createSharedFollower(deps: FollowDeps) {
 
   async function isOwnTurn({ revision, last }: SharedSettings): Promise<boolean> {
     const sortKey = (name: string): string => (name === last?.gateway ? '' : name);
-    const others = await deps.queryOthers();
-    const earlier = others.filter(({ name }) => sortKey(name) < sortKey(settings.node));
+    const peers = await deps.queryPeers();
+    const precedingPeers = peers.filter(({ name }) => sortKey(name) < sortKey(settings.node));
     const mustWait =
-      others.some(({ progress }) => progress === null || progress.state === 'restarting') ||
-      earlier.some(({ progress }) => progress?.revision !== revision || progress.state === 'waiting');
+      peers.some(({ progress }) => progress === null || progress.state === 'restarting') ||
+      precedingPeers.some(({ progress }) => progress?.revision !== revision || progress.state === 'waiting');
     waitingSinceMs ??= performance.now();
-    return !mustWait || performance.now() - waitingSinceMs > TURN_TIMEOUT_MS * (earlier.length + 1);
+    return !mustWait || performance.now() - waitingSinceMs > TURN_TIMEOUT_MS * (precedingPeers.length + 1);
   }
 
   async function restartWith(next: SharedFile, previous: SharedFile, version: string): Promise<void> {
-    hasTried = true;
+    hasAttemptedRestart = true;
     failure = null;
     // The marker tells this process's successor not to try the same settings again.
     const markFailed = (problem: string): SharedFile => ({ ...previous, failed: { version, problem } });
@@ -128,7 +128,7 @@ export function createSharedFollower(deps: FollowDeps) {
   async function findEarlierProblem(file: SharedFile, version: string): Promise<string | null> {
     if (file.failed?.version !== version) return null;
     const report = await supervisor.lastRestart();
-    if (report === null && !hasTried) return null;
+    if (report === null && !hasAttemptedRestart) return null;
     if (file.failed.problem !== '') return file.failed.problem;
     const problem = (report && formatRestartProblem(report)) || UNKNOWN_PROBLEM;
     save({ ...file, failed: { version, problem } });

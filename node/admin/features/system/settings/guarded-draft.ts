@@ -39,7 +39,7 @@ const addedItems = <T>(before: readonly T[], after: readonly T[]): T[] =>
   after.filter((item) => !before.some((existing) => isDeepStrictEqual(existing, item)));
 
 /** The settings as written. Demo mode ignores the routes, but they apply once it ends. */
-function parseWritten(text: string, shared: readonly SharedValue[]): Settings {
+function parseRawSettings(text: string, shared: readonly SharedValue[]): Settings {
   const yaml = readYaml(text, { isLenient: true });
   return settingsSchema.parse(mergeShared(('value' in yaml && yaml.value) || {}, shared).merged);
 }
@@ -51,12 +51,12 @@ const listFilePaths = (settings: Settings) =>
     path,
   }));
 
-const passwordRoutes = ({ send }: Settings): unknown[] =>
+const routesWithPassword = ({ send }: Settings): unknown[] =>
   send.routes
     .filter(({ passwordFile }) => passwordFile !== undefined)
     .map((route) => ({ ...passwordTarget(route), passwordFile: route.passwordFile }));
 
-const passwordScanners = ({ scan }: Settings): unknown[] =>
+const scannersWithPassword = ({ scan }: Settings): unknown[] =>
   scan.scanners.flatMap(({ server, passwordFile }) =>
     passwordFile === undefined ? [] : [{ server, passwordFile }],
   );
@@ -64,7 +64,7 @@ const passwordScanners = ({ scan }: Settings): unknown[] =>
 const isReachable = (listener?: { address: string; proxyProtocol?: string[] | undefined }): boolean =>
   listener !== undefined && (!isLoopback(listener.address) || Boolean(listener.proxyProtocol?.length));
 
-function listenerProblem(before: Settings, after: Settings): string | null {
+function findListenerProblem(before: Settings, after: Settings): string | null {
   const { listeners, submission } = after.receive;
   const reachable = addedItems(before.receive.listeners, listeners).filter(isReachable);
   const openedSubmission = addedItems([before.receive.submission], [submission]).filter(isReachable);
@@ -80,13 +80,13 @@ function listenerProblem(before: Settings, after: Settings): string | null {
 }
 
 function findDraftProblem(draft: SettingsDraft): string | null {
-  const before = parseWritten(draft.before, draft.shared.before);
-  const after = parseWritten(draft.after, draft.shared.after);
+  const before = parseRawSettings(draft.before, draft.shared.before);
+  const after = parseRawSettings(draft.after, draft.shared.after);
   const [file] = addedItems(listFilePaths(before), listFilePaths(after));
   if (file) return `${file.name}: files and programs can be set only on the host, in ${draft.file}`;
-  if (addedItems(passwordRoutes(before), passwordRoutes(after)).length > 0)
+  if (addedItems(routesWithPassword(before), routesWithPassword(after)).length > 0)
     return `send.routes: the file, server, user and TLS mode of a route with a password can be set only on the host, in ${draft.file}`;
-  if (addedItems(passwordScanners(before), passwordScanners(after)).length > 0)
+  if (addedItems(scannersWithPassword(before), scannersWithPassword(after)).length > 0)
     return `scan.scanners: the server of a scanner with a password can be changed only on the host, in ${draft.file}`;
   const oldProxy = before.fetch.proxy;
   const newProxy = after.fetch.proxy;
@@ -97,7 +97,7 @@ function findDraftProblem(draft: SettingsDraft): string | null {
     return `fetch.proxy: the address and user of a proxy with a password can be changed only on the host, in ${draft.file}`;
   if (after.hostname !== before.hostname && !isHostName(after.hostname))
     return 'hostname: enter a name such as gateway.example.org';
-  return listenerProblem(before, after);
+  return findListenerProblem(before, after);
 }
 
 /** Throws AdminRefusal. Never opens a file that the settings did not already name. */
@@ -130,11 +130,11 @@ export function guardSharedValue(
   newValue: string,
   extraCheck: () => string | null,
 ): void {
-  const read = (yaml: string): Settings => {
+  const parseValue = (yaml: string): Settings => {
     const value: unknown = parse(yaml) ?? undefined;
-    const exposed =
+    const valueWithDefaults =
       name === 'receive.listeners' && Array.isArray(value) ? value.map(withDefaultAddress) : value;
-    const text = toYaml(withEntry({}, name.split('.'), exposed));
+    const text = toYaml(withEntry({}, name.split('.'), valueWithDefaults));
     return parseSettingsText(
       { text, findEncodingLoss: () => null },
       settingsFilePath(running),
@@ -143,17 +143,17 @@ export function guardSharedValue(
       [],
     );
   };
-  const readOld = (): Settings => {
+  const parseOldValue = (): Settings => {
     try {
-      return read(oldValue);
+      return parseValue(oldValue);
     } catch {
-      return read(''); // An invalid value must remain replaceable.
+      return parseValue(''); // An invalid value must remain replaceable.
     }
   };
   try {
-    const before = readOld();
-    const after = read(newValue);
-    const problem = extraCheck() ?? listenerProblem(before, after);
+    const before = parseOldValue();
+    const after = parseValue(newValue);
+    const problem = extraCheck() ?? findListenerProblem(before, after);
     if (problem !== null) throw new SettingsError(`${problem}.`);
     rejectNewFindings(before, after);
   } catch (error) {

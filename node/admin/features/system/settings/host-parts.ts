@@ -1,4 +1,4 @@
-/** Separates what a cluster can share of an entry from what belongs to one host: files, passwords and its own addresses. */
+/** Splits a settings entry into its shareable part and its host-specific parts: files, passwords and addresses. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
@@ -60,26 +60,26 @@ function splitListeners(rows: readonly Row[]): SplitEntry {
   };
 }
 
-function splitRoutes(rows: readonly Row[], written: unknown): SplitEntry {
+function splitRoutes(rows: readonly Row[], rawSettings: unknown): SplitEntry {
   const { send } = settingsSchema.parse({ send: { routes: rows.map(withoutDurations) } });
   const added = send.routes
     .filter(({ passwordFile }) => passwordFile !== undefined)
     .map((route) => ({ ...passwordTarget(route), passwordFile: route.passwordFile }));
-  const credentials = [...((valueAt(written, ['send', 'credentials']) ?? []) as Row[]), ...added];
-  const distinct = credentials.filter(
+  const credentials = [...((valueAt(rawSettings, ['send', 'credentials']) ?? []) as Row[]), ...added];
+  const uniqueCredentials = credentials.filter(
     (row, index) => credentials.findIndex((other) => isDeepStrictEqual(row, other)) === index,
   );
   return {
     shared: rows.map((row) => withEntry(row, ['passwordFile'], undefined)),
     changes: [
       { path: ['send', 'routes'], value: undefined },
-      ...(added.length > 0 ? [{ path: ['send', 'credentials'], value: distinct }] : []),
+      ...(added.length > 0 ? [{ path: ['send', 'credentials'], value: uniqueCredentials }] : []),
     ],
   };
 }
 
 /** Omits durations, which still have units that the schema does not accept. */
-const withoutDurations = ({ retryAfterMs, lifetimeMs, ...others }: Row): Row => others;
+const withoutDurations = ({ retryAfterMs, lifetimeMs, ...rest }: Row): Row => rest;
 
 function splitSection(name: string, section: Row): SplitEntry {
   const isHostEntry = ([key, value]: [string, unknown]): boolean =>
@@ -92,22 +92,22 @@ function splitSection(name: string, section: Row): SplitEntry {
   return { shared, changes: [{ path: name.split('.'), value: remainder }] };
 }
 
-/** Splits an entry of the parsed file `written`. Returns null if the file has nothing to share. */
+/** Splits an entry of the parsed settings file. Returns null if the file has nothing to share. */
 export function splitEntry(
   name: string,
-  written: unknown,
+  rawSettings: unknown,
   settings: Settings,
 ): SplitEntry | KeepReason | null {
   const path = name.split('.');
-  const value = valueAt(written, path);
+  const value = valueAt(rawSettings, path);
   const changes = [{ path, value: undefined }];
-  // As for the key server.
+  // As with `publish` in splitSection: a gateway without the certificate must not fall back to plain HTTP.
   if (name === 'web.tls' && settings.web.tlsCertificate !== undefined) return { shared: 'own-ca', changes };
   if (value === undefined) return null;
   // A webmail server that is paired with a token belongs to this host.
   if (name === 'webmail' && valueAt(value, ['builtIn']) !== true) return null;
   if (name === 'receive.listeners') return splitListeners(value as Row[]);
-  if (name === 'send.routes') return splitRoutes(value as Row[], written);
+  if (name === 'send.routes') return splitRoutes(value as Row[], rawSettings);
   if (name === 'scan.scanners') {
     if (settings.scan.scanners.some(({ passwordFile }) => passwordFile)) return 'password';
     if (settings.scan.scanners.some(({ socket }) => socket)) return 'own-address';

@@ -13,7 +13,7 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
-import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { isOffInDemoMode } from '#node/platform/config/merge-shared.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -74,8 +74,8 @@ export function scopeToSource(
 /** The value that applies in a scope, which may be inherited from the cluster. Empty for the default. */
 function valueInScope(values: readonly SharedValue[], { scope, name }: Omit<SharedValue, 'value'>): string {
   const [, kind, target = ''] = /^(\w+):?(.*)$/.exec(scope) ?? [];
-  const place = { node: kind === 'gateway' ? target : '', site: kind === 'site' ? target : '' };
-  return resolveSharedValues(values, place).find((value) => value.name === name)?.value ?? '';
+  const gateway = { node: kind === 'gateway' ? target : '', site: kind === 'site' ? target : '' };
+  return resolveSharedValues(values, gateway).find((value) => value.name === name)?.value ?? '';
 }
 
 function toSharedValue(change: RequestedChange, scope: string, shared: SharedSettings, running: Settings) {
@@ -101,7 +101,7 @@ export function planChange(
 ): ChangePlan {
   const applied = withSettingsErrors(() => readSharedFile(running.data)).values;
   const lookup = createValueLookup(
-    withSettingsErrors(() => settingsText(running)),
+    withSettingsErrors(() => loadSettingsText(running)),
     shared.values,
   );
   const scoped = changes.map((change) => {
@@ -117,11 +117,11 @@ export function planChange(
     before: applied,
     after: applySharedValues(applied, requested),
   });
-  const defaults = createValueLookup('');
+  const lookupDefault = createValueLookup('');
   const changed = diffSharedValues(shared.values, next);
   const sharedDifference = changed.map(({ scope, name }) => {
     const formatInScope = (values: readonly SharedValue[]): string =>
-      valueInScope(values, { scope, name }) || formatValue(defaults(name).value);
+      valueInScope(values, { scope, name }) || formatValue(lookupDefault(name).value);
     return { name, before: formatInScope(shared.values), after: formatInScope(next), scope };
   });
   return {

@@ -27,13 +27,13 @@ interface ShareDraft {
 interface ShareOptions {
   /** Where values go that differ from the cluster's. If absent, they stay in the file. */
   readonly differing?: ShareTarget | undefined;
-  /** No other gateway relies on the defaults of entries that the cluster has no value for. */
-  readonly isFirst: boolean;
+  /** True if no other gateway relies on the defaults, so entries without a shared value can be set cluster-wide. */
+  readonly isFirstToShare: boolean;
 }
 
 /** Also removes the sections that the changes leave empty. */
-function withoutEmptySections(written: unknown, changes: readonly EntryChange[]): EntryChange[] {
-  const after = changes.reduce((document, { path, value }) => withEntry(document, path, value), written);
+function withoutEmptySections(rawSettings: unknown, changes: readonly EntryChange[]): EntryChange[] {
+  const after = changes.reduce((document, { path, value }) => withEntry(document, path, value), rawSettings);
   const sections = new Set(changes.filter(({ path }) => path.length > 1).map(({ path }) => path[0] ?? ''));
   const empty = [...sections].filter((key) => isDeepStrictEqual(valueAt(after, [key]), {}));
   return [...changes, ...empty.map((key) => ({ path: [key], value: undefined }))];
@@ -42,12 +42,12 @@ function withoutEmptySections(written: unknown, changes: readonly EntryChange[])
 /** Throws SettingsError. This gateway must be running with `shared`. */
 export function planShare(running: Settings, shared: SharedSettings, options: ShareOptions): ShareDraft {
   const { before: text, settings: current } = draftSettings(running, []);
-  const written = parseWrittenSettings(text);
+  const rawSettings = parseWrittenSettings(text);
   const ownScope = `gateway:${current.node}`;
   const scopes = { cluster: 'cluster', site: `site:${current.cluster.site}`, gateway: ownScope };
   if (options.differing === 'site' && current.cluster.site === '')
     throw new SettingsError('This gateway has no site: set cluster.site in sealgate.yaml.');
-  const inherited = createValueLookup(
+  const lookupInherited = createValueLookup(
     toYaml({ node: current.node, cluster: { site: current.cluster.site } }),
     shared.values,
   );
@@ -70,28 +70,33 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
   }
 
   function planEntry(name: string): ShareRow | null {
-    const split = splitEntry(name, written, current);
+    const split = splitEntry(name, rawSettings, current);
     if (split === null) return null;
-    const row = { name, value: formatValue(valueAt(written, name.split('.'))), scope: null, because: null };
+    const row = {
+      name,
+      value: formatValue(valueAt(rawSettings, name.split('.'))),
+      scope: null,
+      because: null,
+    };
     if (typeof split === 'string') return { ...row, action: 'kept', because: split };
     const value = toYaml(split.shared);
     if (findSharingProblem({ name, value }) !== null) return { ...row, action: 'kept', because: 'password' };
     const isUnchanged = split.changes.every((change) =>
-      isDeepStrictEqual(valueAt(written, change.path), change.value),
+      isDeepStrictEqual(valueAt(rawSettings, change.path), change.value),
     );
-    const { source } = inherited(name);
+    const { source } = lookupInherited(name);
     // A section that was shared before has only this host's parts left.
     if (isUnchanged && source !== 'default' && isPlainObject(split.shared)) return null;
     // This host's own parts can make the value look equal although the other gateways would lack it.
     const isMissing = isPlainObject(split.shared)
       ? source === 'default'
-      : name === 'web.tls' && inherited(name).value !== split.shared;
+      : name === 'web.tls' && lookupInherited(name).value !== split.shared;
     if (!isMissing && tryStep(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
-    const target = source === 'default' && options.isFirst ? 'cluster' : options.differing;
+    const target = source === 'default' && options.isFirstToShare ? 'cluster' : options.differing;
     const sharedRow = { ...row, value: formatValue(split.shared) };
     if (target === undefined)
-      return { ...sharedRow, action: 'differs', clusterValue: formatValue(inherited(name).value) };
+      return { ...sharedRow, action: 'differs', clusterValue: formatValue(lookupInherited(name).value) };
     const scope = scopes[target];
     const added = [
       { scope: ownScope, name, value: '' },
@@ -103,7 +108,7 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
   }
 
   const rows = ENTRY_NAMES.filter(isCommon).flatMap((name) => planEntry(name) ?? []);
-  const draft = draftSettings(running, withoutEmptySections(written, changes), {
+  const draft = draftSettings(running, withoutEmptySections(rawSettings, changes), {
     before: shared.values,
     after: values,
   });

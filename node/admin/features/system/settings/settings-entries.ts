@@ -5,10 +5,10 @@ import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { parseQuantity } from '#domain/kernel/text/quantity.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
-import { ENTRY_NAMES, isShareable, managingRole } from '#node/platform/config/declared-settings.ts';
+import { ENTRY_NAMES, getManagingRole, isShareable } from '#node/platform/config/declared-settings.ts';
 import type { SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
-import { applicableValues, mergeShared } from '#node/platform/config/merge-shared.ts';
+import { mergeShared, selectApplicableValues } from '#node/platform/config/merge-shared.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { SettingsEntry } from './settings-types.ts';
@@ -43,7 +43,7 @@ export function parseWrittenSettings(text: string): unknown {
 }
 
 /** The file can add this host's certificate and address to a shared section without overriding it. */
-function overrides(fileValue: unknown, shared: unknown): boolean {
+function overridesShared(fileValue: unknown, shared: unknown): boolean {
   if (!isPlainObject(fileValue) || !isPlainObject(shared)) return fileValue !== undefined;
   return Object.keys(fileValue).some(
     (key) => key in shared || !['tlsCertificate', 'tlsKey', 'address'].includes(key),
@@ -51,9 +51,9 @@ function overrides(fileValue: unknown, shared: unknown): boolean {
 }
 
 interface EntryValue {
-  /** As its source has it. */
+  /** The value as it is written in `source`. */
   readonly value: unknown;
-  /** With the parts that the other source adds. */
+  /** The value after merging the file with the shared settings. */
   readonly merged: unknown;
   readonly source: string;
   readonly isWritten: boolean;
@@ -64,16 +64,16 @@ export function createValueLookup(
   text: string,
   values: readonly SharedValue[] = [],
 ): (name: string) => EntryValue {
-  const written = parseWrittenSettings(text);
-  const combined = mergeShared(written, values, { keepUnits: true }).merged;
-  const applicable = applicableValues(written, values);
+  const rawSettings = parseWrittenSettings(text);
+  const combined = mergeShared(rawSettings, values, { keepUnits: true }).merged;
+  const applicable = selectApplicableValues(rawSettings, values);
   const defaults = settingsSchema.parse({});
   return (name) => {
     const path = name.split('.');
     const merged = valueAt(combined, path) ?? valueAt(defaults, path);
     const shared = applicable.find((value) => value.name === name);
     const value: unknown = shared && parse(shared.value);
-    if (overrides(valueAt(written, path), value))
+    if (overridesShared(valueAt(rawSettings, path), value))
       return { value: merged, merged, source: 'file', isWritten: true };
     return {
       value: value ?? merged,
@@ -98,7 +98,7 @@ export function listSettingsEntries(
       value: formatValue(value),
       json: toJson(name, value),
       isWritten,
-      keeper: managingRole(name),
+      keeper: getManagingRole(name),
       source,
       isShareable: isShareable(name),
       defaultScope: defaultScope(name, source),
@@ -109,15 +109,15 @@ export function listSettingsEntries(
 
 /** The changes that a draft makes to the file. Adding or removing an override counts even if the value stays the same. */
 export function diffDraft({ before, after, shared }: SettingsDraft): ChangedEntry[] {
-  const oldValue = createValueLookup(before, shared.before);
-  const newValue = createValueLookup(after, shared.before);
+  const lookupBefore = createValueLookup(before, shared.before);
+  const lookupAfter = createValueLookup(after, shared.before);
   const comparisonKey = ({ merged, source }: EntryValue): string =>
     JSON.stringify([merged, ['file', 'default'].includes(source)]);
-  return ENTRY_NAMES.filter((name) => comparisonKey(oldValue(name)) !== comparisonKey(newValue(name))).map(
-    (name) => ({
-      name,
-      before: formatValue(oldValue(name).merged),
-      after: formatValue(newValue(name).merged),
-    }),
-  );
+  return ENTRY_NAMES.filter(
+    (name) => comparisonKey(lookupBefore(name)) !== comparisonKey(lookupAfter(name)),
+  ).map((name) => ({
+    name,
+    before: formatValue(lookupBefore(name).merged),
+    after: formatValue(lookupAfter(name).merged),
+  }));
 }

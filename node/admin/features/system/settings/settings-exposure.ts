@@ -32,7 +32,7 @@ export const settingsExposure = (action: ApprovableAction) =>
   exposure<Change>(action, {
     when: ({ entries }) => entries.some(({ name }) => !isHarmless(name)),
     before: (change, services) => previewValues(change, services, 'before'),
-    shows: async (change, services) => ({
+    describe: async (change, services) => ({
       settings: change.entries.map(({ name }) => name).join(', '),
       ...(await previewValues(change, services, 'after')),
     }),

@@ -44,7 +44,7 @@ const entries = z
   .min(1)
   .max(ENTRIES_MAX);
 
-const changeForRole = (role: ManagingRole) =>
+const createChangeProcedure = (role: ManagingRole) =>
   change({
     access: role,
     scope: 'gateway',
@@ -57,7 +57,7 @@ const changeForRole = (role: ManagingRole) =>
       ctx.services.settings.change({ role, ...request }, actorFromContext(ctx, auditReason)),
     );
 
-const readSettings = read({
+const readProcedure = read({
   access: 'system',
   roles: ['network-operator', 'system-operator'],
   alsoIn: ['network'],
@@ -67,12 +67,12 @@ const readSettings = read({
 });
 
 export const settingsRouter = router({
-  state: readSettings.query(({ ctx }) => ctx.services.settings.state()),
-  preview: readSettings
+  state: readProcedure.query(({ ctx }) => ctx.services.settings.state()),
+  preview: readProcedure
     .input(z.strictObject({ entries }))
     .mutation(({ ctx, input }) => ctx.services.settings.preview(input.entries)),
-  compare: readSettings.query(({ ctx }) => ctx.services.settings.compare()),
-  sharePlan: readSettings
+  compare: readProcedure.query(({ ctx }) => ctx.services.settings.compare()),
+  sharePlan: readProcedure
     .input(z.strictObject({ differing }))
     .query(({ ctx, input }) => ctx.services.settings.sharePlan(input)),
   // It covers the entries of both roles.
@@ -82,7 +82,7 @@ export const settingsRouter = router({
     discloses: 'nothing',
     dangerous: true,
     exposes: exposure<{ differing?: ShareTarget }>('change-system', {
-      binds: async ({ differing }, { settings }) => ({
+      approvalScope: async ({ differing }, { settings }) => ({
         differing,
         rows: (await settings.sharePlan({ differing })).rows,
       }),
@@ -91,8 +91,8 @@ export const settingsRouter = router({
   })
     .input(z.strictObject({ differing, reason: optionalReason }))
     .mutation(forwardTo((services) => services.settings.share)),
-  changeNetwork: changeForRole('network'),
-  changeSystem: changeForRole('system'),
+  changeNetwork: createChangeProcedure('network'),
+  changeSystem: createChangeProcedure('system'),
   setRoutePassword: change({
     access: 'network',
     scope: 'gateway',

@@ -11,7 +11,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
+import { ENTRY_NAMES, getManagingRole } from '#node/platform/config/declared-settings.ts';
 import { canWriteSettings, draftSettings, settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -35,7 +35,7 @@ import { createSettingsSharing } from './share-settings.ts';
 
 function parseChange({ name, value, scope }: RequestedEntry): RequestedChange {
   if (!ENTRY_NAMES.includes(name)) throw new AdminRefusal('unknown', 'settings.unknown', { setting: name });
-  if (managingRole(name) === null)
+  if (getManagingRole(name) === null)
     throw new AdminRefusal('not-allowed', 'settings.hostOnly', { setting: name });
   if (value?.includes('***@'))
     throw new AdminRefusal('malformed', 'settings.hiddenPassword', { setting: name });
@@ -83,7 +83,7 @@ export function settingsService(
   async function loadOverrides({ requested }: ChangePlan): Promise<OverriddenSetting[]> {
     return requested.length === 0
       ? []
-      : findOverrides(await cluster.reports().catch(throwRefusal), requested);
+      : findOverrides(await cluster.loadReports().catch(throwRefusal), requested);
   }
 
   return {
@@ -91,21 +91,26 @@ export function settingsService(
     async state(): Promise<SettingsState> {
       // Read this first: the records are written before the gateway stops reporting a restart.
       const progress = await follower.progress().catch(throwRefusal);
-      const [local, shared] = await Promise.all([
+      const [fileChange, shared] = await Promise.all([
         loadState(ledger, settingsDecider, settingsStream(settings.node)),
         follower.current(),
       ]).catch(throwRefusal);
       const ownChange = shared.last?.gateway === settings.node ? shared.last : null;
       const problem = ownChange?.problem ?? (progress.state === 'failed' ? progress.problem : null);
-      const isNewer =
+      // If both were recorded at the same time, show the shared change only if it failed.
+      const isSharedChangeNewer =
         ownChange !== null &&
-        (local === null || ownChange.atMs > local.atMs || (ownChange.atMs === local.atMs && !!problem));
+        (fileChange === null ||
+          ownChange.atMs > fileChange.atMs ||
+          (ownChange.atMs === fileChange.atMs && !!problem));
       return {
         node: settings.node,
         file: settingsFilePath(settings),
         isWritable: canWriteSettings(settings),
         ...readFileState(settings, shared),
-        last: isNewer ? { atMs: ownChange.atMs, entries: ownChange.entries, problem } : local,
+        last: isSharedChangeNewer
+          ? { atMs: ownChange.atMs, entries: ownChange.entries, problem }
+          : fileChange,
         isRestarting: progress.state === 'restarting' || (progress.state === 'waiting' && ownChange !== null),
         isMember: isMember(settings),
       };
@@ -132,11 +137,11 @@ export function settingsService(
     ): Promise<SettingsOutcome> {
       const { role, entries, version } = request;
       const changes = entries.map(parseChange);
-      const forbidden = entries.find(({ name }) => managingRole(name) !== role);
+      const forbidden = entries.find(({ name }) => getManagingRole(name) !== role);
       if (forbidden)
         throw new AdminRefusal('not-allowed', 'settings.otherRole', {
           setting: forbidden.name,
-          role: managingRole(forbidden.name) ?? '',
+          role: getManagingRole(forbidden.name) ?? '',
         });
       const plan = await buildPlan(changes);
       if (version !== undefined && version !== planVersion(plan))
@@ -161,9 +166,10 @@ async function guardMailboxes(deps: ServiceDeps, { draft, values }: ChangePlan):
   if (settings.webmail?.builtIn && !draft.settings.webmail?.builtIn) scopes.push(`gateway:${settings.node}`);
   const coversServer = (scope: string, server: string): boolean =>
     !scope.startsWith('gateway:') || builtInServerName(scope.slice('gateway:'.length)) === server;
-  const leaving = models.webmail
+  const serversToDisable = models.webmail
     .servers()
     .filter(({ name, isBuiltIn }) => isBuiltIn && scopes.some((scope) => coversServer(scope, name)))
     .map(({ name }) => name);
-  if (leaving.length > 0) await requireOtherCopy(deps, leaving, 'sealgate webmail disable --force');
+  if (serversToDisable.length > 0)
+    await requireOtherCopy(deps, serversToDisable, 'sealgate webmail disable --force');
 }

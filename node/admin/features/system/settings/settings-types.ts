@@ -35,6 +35,7 @@ export interface SettingsState {
   readonly pending: readonly string[];
   /** Pass it with a change that is based on these entries. */
   readonly version: string;
+  /** The most recent change made on this gateway. */
   readonly last: LastChange;
   /** Whether processes are restarting to apply a change. */
   readonly isRestarting: boolean;

@@ -8,15 +8,15 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { isShareable } from '#node/platform/config/declared-settings.ts';
 import {
   canWriteSettings,
+  loadSettingsText,
   type SettingsDraft,
   settingsFilePath,
-  settingsText,
 } from '#node/platform/config/edit-settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
-import { recordShared, type SettingsApplier } from './apply-settings.ts';
+import { recordSharedSettings, type SettingsApplier } from './apply-settings.ts';
 import { type ClusterSettings, SHARING_FORMAT } from './cluster-settings.ts';
 import { isApplied } from './follow-shared.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
@@ -42,13 +42,13 @@ export function createSettingsSharing(
 ) {
   const { settings, cluster } = deps;
 
-  async function prepare(differing: ShareTarget | undefined) {
+  async function prepareShare(differing: ShareTarget | undefined) {
     if (settings.tryOut) throw new AdminRefusal('not-allowed', 'settings.demoCannotShare');
     const [shared, { members }] = await Promise.all([follower.current(), cluster.view()]).catch(throwRefusal);
     if (!isApplied(readSharedFile(settings.data), shared))
       throw new AdminRefusal('conflict', 'settings.sharedNotApplied');
-    const isFirst = !shared.isDefault || members.filter(({ role }) => role !== 'witness').length === 1;
-    const planned = withSettingsErrors(() => planShare(settings, shared, { differing, isFirst }));
+    const isFirstToShare = !shared.isDefault || members.filter(({ role }) => role !== 'witness').length === 1;
+    const planned = withSettingsErrors(() => planShare(settings, shared, { differing, isFirstToShare }));
     const plan = {
       file: settingsFilePath(settings),
       isWritable: canWriteSettings(settings),
@@ -57,11 +57,13 @@ export function createSettingsSharing(
     return { ...planned, plan, revision: shared.revision };
   }
 
-  const rewrite = (draft: SettingsDraft): Promise<SettingsOutcome> =>
+  const rewriteFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
     applier.writeFile(draft).catch((error: Error) => {
-      const text =
-        settingsText(settings) === draft.after ? 'settings.sharedNotReloaded' : 'settings.sharedNotRewritten';
-      throw new AdminRefusal(error instanceof AdminRefusal ? error.code : 'not-allowed', text, {
+      const messageKey =
+        loadSettingsText(settings) === draft.after
+          ? 'settings.sharedNotReloaded'
+          : 'settings.sharedNotRewritten';
+      throw new AdminRefusal(error instanceof AdminRefusal ? error.code : 'not-allowed', messageKey, {
         file: draft.file,
         cause: error,
       });
@@ -73,14 +75,14 @@ export function createSettingsSharing(
     actor: Actor,
     onShared: () => Promise<void> = async () => {},
   ): Promise<ShareResult> {
-    const { plan, draft, values, revision } = await prepare(differing);
+    const { plan, draft, values, revision } = await prepareShare(differing);
     const outcome = await applier.runExclusive(async () => {
-      const shared = await recordShared(deps, { values, revision, makesDefault: true }, actor);
+      const shared = await recordSharedSettings(deps, { values, revision, makesDefault: true }, actor);
       // The file still overrides these values, so no process needs a restart yet.
       follower.save({ revision: shared.revision, values: shared.values });
       await onShared();
       const isEdited = plan.isWritable && draft.after !== draft.before;
-      return isEdited ? rewrite(draft) : ({ kind: 'unchanged', problem: '' } as const);
+      return isEdited ? rewriteFile(draft) : ({ kind: 'unchanged', problem: '' } as const);
     });
     return { ...plan, outcome };
   }
@@ -93,7 +95,7 @@ export function createSettingsSharing(
         isShareable(name) && !existing.some((value) => value.scope === scope && value.name === name),
     );
     const stepActor = { ...actor, ...metaForStep(actor, 'defaults') };
-    await recordShared(deps, { values, revision, makesDefault: false }, stepActor);
+    await recordSharedSettings(deps, { values, revision, makesDefault: false }, stepActor);
   }
 
   /** Rejects until the ledger has reopened as a member that can make changes. */
@@ -105,7 +107,7 @@ export function createSettingsSharing(
 
   return {
     sharePlan: async ({ differing }: { differing?: ShareTarget | undefined }): Promise<SharePlan> =>
-      (await prepare(differing)).plan,
+      (await prepareShare(differing)).plan,
     async share({ differing }: { differing?: ShareTarget | undefined }, actor: Actor): Promise<ShareResult> {
       if (!isMember(settings)) throw notMemberError();
       return share(differing, actor);
@@ -124,7 +126,10 @@ export function createSettingsSharing(
         await retryFor(requireWritableMember, REOPEN_TIMEOUT_MS, ({ code }) =>
           RETRYABLE_CODES.includes(code),
         );
-        if (!shouldShare) return await recordDefaults(stepActor).then(() => null);
+        if (!shouldShare) {
+          await recordDefaults(stepActor);
+          return null;
+        }
         return await share(undefined, stepActor, async () => {
           isShared = true;
           await recordDefaults(stepActor);

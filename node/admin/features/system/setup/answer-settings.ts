@@ -11,7 +11,7 @@ import type { Server } from './probe-server.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
-export const authorityName = (organization: string): string => `${organization} Mail CA`;
+export const formatCaName = (organization: string): string => `${organization} Mail CA`;
 
 function buildListeners(rows: readonly Row[], { mailServer, inbound, listen }: Answers): Row[] {
   const peers = mailServer && 'peers' in mailServer ? mailServer.peers : null;
@@ -47,14 +47,18 @@ function buildRoutes(
   };
   const domainRoutes =
     mailServer && 'host' in mailServer ? domains.map((domain) => routeTo(domain, mailServer)) : [];
-  const replaced = [...domainRoutes.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
-  const others = rows.filter((row) => !replaced.some((domain) => matchesDomain(domain)(row)));
+  const replacedDomains = [...domainRoutes.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
+  const keptRoutes = rows.filter((row) => !replacedDomains.some((domain) => matchesDomain(domain)(row)));
   // The first matching route wins, so routes for single addresses stay ahead of their domain's.
-  const isAddress = (row: Row): boolean => parseRouteDomain(String(row.domain))?.includes('@') === true;
+  const isAddressRoute = (row: Row): boolean => parseRouteDomain(String(row.domain))?.includes('@') === true;
   return [
     ...(domainRoutes.length > 0
-      ? [...others.filter(isAddress), ...domainRoutes, ...others.filter((row) => !isAddress(row))]
-      : others),
+      ? [
+          ...keptRoutes.filter(isAddressRoute),
+          ...domainRoutes,
+          ...keptRoutes.filter((row) => !isAddressRoute(row)),
+        ]
+      : keptRoutes),
     ...(nextHop?.kind === 'relay' ? [routeTo('*', nextHop)] : []),
   ];
 }
@@ -77,31 +81,27 @@ interface SetupContext {
 /** The changes to `sealgate.yaml`. Listeners and routes that the answers do not mention are kept. */
 export function settingsFromAnswers(answers: Answers, context: SetupContext): EntryChange[] {
   const { hostname, timeZone, authority } = answers;
-  const currentEntry = createValueLookup(context.text, context.shared);
+  const lookupEntry = createValueLookup(context.text, context.shared);
   const desired: Record<string, unknown> = { ...(hostname && { hostname }), ...(timeZone && { timeZone }) };
   if (authority?.kind === 'own' && context.renamesCa) {
-    desired['ca.commonName'] = authorityName(authority.organization);
+    desired['ca.commonName'] = formatCaName(authority.organization);
     for (const key of ['organization', 'country', 'crlUrl'] as const) desired[`ca.${key}`] = authority[key];
   }
   if (!context.staysInDemo) {
     const crlEndpoint = crlListener(
       answers,
-      hostname ?? String(currentEntry('hostname').value),
+      hostname ?? String(lookupEntry('hostname').value),
       context.httpPort,
     );
-    if (crlEndpoint && context.renamesCa && !currentEntry('web.crl').isWritten)
+    if (crlEndpoint && context.renamesCa && !lookupEntry('web.crl').isWritten)
       desired['web.crl'] = crlEndpoint;
-    desired['receive.listeners'] = buildListeners(currentEntry('receive.listeners').value as Row[], answers);
-    desired['send.routes'] = buildRoutes(
-      currentEntry('send.routes').value as Row[],
-      answers,
-      context.domains,
-    );
+    desired['receive.listeners'] = buildListeners(lookupEntry('receive.listeners').value as Row[], answers);
+    desired['send.routes'] = buildRoutes(lookupEntry('send.routes').value as Row[], answers, context.domains);
     if (context.webmail)
-      desired.webmail = { ...(currentEntry('webmail').value as Row | undefined), ...context.webmail };
+      desired.webmail = { ...(lookupEntry('webmail').value as Row | undefined), ...context.webmail };
     desired.tryOut = false;
   }
   return Object.entries(desired)
-    .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(currentEntry(name).value))
+    .filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(lookupEntry(name).value))
     .map(([name, value]) => ({ path: name.split('.'), value }));
 }

@@ -28,7 +28,7 @@ import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { eraseAccounts, removeSampleData } from './sample-data.ts';
 import type { PreparedSetup } from './setup-plan.ts';
 
-export interface ApplyDeps extends ServiceDeps {
+export interface ApplyPlanDeps extends ServiceDeps {
   readonly applier: SettingsApplier;
   readonly authority: Pick<CertificateAuthority, 'revoke'>;
   readonly users: Pick<UsersService, 'addDomain' | 'removeDomain' | 'setDomainLanguage'>;
@@ -42,7 +42,7 @@ export interface ApplyDeps extends ServiceDeps {
 /** Each command needs its own request ID. */
 const withNewRequestId = (actor: Actor): Actor => ({ ...actor, requestId: randomUUID(), atMs: Date.now() });
 
-async function publishRuleSet({ policy }: ApplyDeps, ruleSet: RuleSet, actor: Actor): Promise<void> {
+async function publishRuleSet({ policy }: ApplyPlanDeps, ruleSet: RuleSet, actor: Actor): Promise<void> {
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(actor));
   else if (!isDeepStrictEqual(draft.book, ruleSet))
@@ -51,7 +51,7 @@ async function publishRuleSet({ policy }: ApplyDeps, ruleSet: RuleSet, actor: Ac
 }
 
 async function applyOrganisation(
-  deps: ApplyDeps,
+  deps: ApplyPlanDeps,
   { plan, brandings }: PreparedSetup,
   actor: Actor,
 ): Promise<void> {
@@ -69,7 +69,7 @@ async function applyOrganisation(
 
 /** The URL changes after the removals, because the demo's URL is what marks the accounts as samples. */
 async function applyWebmail(
-  deps: ApplyDeps,
+  deps: ApplyPlanDeps,
   { plan, change, accounts }: PreparedSetup,
   actor: Actor,
 ): Promise<void> {
@@ -89,8 +89,8 @@ async function applyWebmail(
 }
 
 /** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
-async function applyLogChanges(deps: ApplyDeps, planned: PreparedSetup, actor: Actor): Promise<void> {
-  const { plan, change, ruleSet } = planned;
+async function applyLogChanges(deps: ApplyPlanDeps, prepared: PreparedSetup, actor: Actor): Promise<void> {
+  const { plan, change, ruleSet } = prepared;
   if (ruleSet) await publishRuleSet(deps, ruleSet, actor);
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
@@ -100,24 +100,24 @@ async function applyLogChanges(deps: ApplyDeps, planned: PreparedSetup, actor: A
     await awaitReadModels(deps);
   }
   for (const domain of plan.addedDomains) await deps.users.addDomain({ domain }, withNewRequestId(actor));
-  await applyOrganisation(deps, planned, actor);
+  await applyOrganisation(deps, prepared, actor);
   if (plan.inboundChecks !== null) {
     const listeners = plan.inboundChecks ? 'all' : [];
     await deps.dkim.setChecks({ ...deps.models.dkim.checks, listeners }, withNewRequestId(actor));
   }
-  await applyWebmail(deps, planned, actor);
+  await applyWebmail(deps, prepared, actor);
   for (const domain of plan.removedDomains)
     await deps.users.removeDomain({ domain }, withNewRequestId(actor));
   if (plan.leavesTryOut) await removeSampleData(deps, plan.removedUsers, withNewRequestId(actor));
 }
 
 /** A live gateway must not keep rules or links that depend on settings which were rolled back. This needs no approval. */
-async function rollBack(deps: ApplyDeps, { plan, ruleSet }: PreparedSetup, actor: Actor): Promise<void> {
+async function rollBack(deps: ApplyPlanDeps, { plan, ruleSet }: PreparedSetup, actor: Actor): Promise<void> {
   if (plan.webmailCertificate) await deps.tls.stopOrdering({ server: 'webmail' }, withNewRequestId(actor));
   if (deps.settings.tryOut) return;
   const systemActor = () =>
     withNewRequestId({ ...actor, actor: 'system', reason: 'the settings change failed' });
-  if (ruleSet) await perform(deps, ruleSetDecider, RULE_SET_STREAM, { type: 'UndoRuleBook' }, systemActor());
+  if (ruleSet) await perform(deps, ruleSetDecider, RULE_SET_STREAM, { type: 'UndoRuleSet' }, systemActor());
   if (plan.webmailUrl) {
     const policy = { ...deps.models.webmail.policy, url: plan.webmailUrl.before };
     await recordSetting(deps, webmailPolicySetting, policy, systemActor());
@@ -126,18 +126,18 @@ async function rollBack(deps: ApplyDeps, { plan, ruleSet }: PreparedSetup, actor
 
 /** The settings change last. After a failure, applying a new plan completes the rest. */
 export async function applyPlan(
-  deps: ApplyDeps,
-  planned: PreparedSetup,
+  deps: ApplyPlanDeps,
+  prepared: PreparedSetup,
   actor: Actor,
 ): Promise<SettingsOutcome> {
-  const { plan, change } = planned;
+  const { plan, change } = prepared;
   const blocking = plan.findings.find(({ tone }) => tone === 'bad');
   if (blocking) {
     const { code, name, detail, text } = blocking;
     const messageCode = { code: `setup.finding.${code}`, params: { name, detail } };
     throw new AdminRefusal('not-allowed', { message: text, messageCode });
   }
-  const outcome = await deps.applier.apply(change, actor, () => applyLogChanges(deps, planned, actor));
-  if (outcome.kind === 'put-back') await rollBack(deps, planned, actor);
+  const outcome = await deps.applier.apply(change, actor, () => applyLogChanges(deps, prepared, actor));
+  if (outcome.kind === 'put-back') await rollBack(deps, prepared, actor);
   return outcome;
 }

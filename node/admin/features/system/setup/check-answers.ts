@@ -11,7 +11,7 @@ import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { SMTP_PORT, WEBMAIL_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
-import { probeServer, type Server, serverName } from './probe-server.ts';
+import { formatServerName, probeServer, type Server } from './probe-server.ts';
 
 const DNS_TIMEOUT_MS = 10_000; // A user is waiting.
 
@@ -52,8 +52,8 @@ async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
 async function resolveMxHosts(deps: CheckDeps, domain: string): Promise<[string, ...string[]] | Finding> {
   const mxRecords = await lookUpRecords<{ exchange: string; priority: number }>(deps, domain, 'MX');
   if ('code' in mxRecords) return mxRecords;
-  const [first, ...others] = mxRecords.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
-  return first ? [first, ...others] : createFinding('mx-none', domain);
+  const [first, ...rest] = mxRecords.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
+  return first ? [first, ...rest] : createFinding('mx-none', domain);
 }
 
 /** `gateways` are the host names of all gateways. The service name stands for them all. */
@@ -72,7 +72,7 @@ async function checkDomain(deps: CheckDeps, domain: string, gateways: readonly s
 
 /** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
 function probePort(settings: Settings, host: string, port: number): Promise<Finding> {
-  const name = serverName({ host, port });
+  const name = formatServerName({ host, port });
   const isOwnPort =
     [...settings.receive.listeners, settings.web.crl, settings.webmail].some(
       (listener) => listener?.port === port,
@@ -121,24 +121,25 @@ export function findLoops(answers: Answers, settings: Settings): Finding[] {
     server && isThisHost(server.host) && ports.includes(server.port) ? [server] : [],
   );
   // The internal mail server sends all outgoing mail to the gateway.
-  if (internalServer && relay && serverName(internalServer) === serverName(relay)) loopingServers.push(relay);
-  return loopingServers.map((server) => createFinding('loop', serverName(server)));
+  if (internalServer && relay && formatServerName(internalServer) === formatServerName(relay))
+    loopingServers.push(relay);
+  return loopingServers.map((server) => createFinding('loop', formatServerName(server)));
 }
 
-/** Tests the given answers; `allAnswers` includes earlier ones. `others` are the other gateways' host names. */
+/** Tests the given answers; `allAnswers` includes earlier ones. `otherHostnames` are those of the other gateways. */
 export async function checkAnswers(
   deps: CheckDeps,
   {
     current: request,
     allAnswers,
-    partner,
-    others,
+    partner: testRecipient,
+    otherHostnames,
     httpPort,
   }: {
     current: Answers;
     allAnswers: Answers;
     partner: string | null;
-    others: readonly string[];
+    otherHostnames: readonly string[];
     httpPort: number;
   },
 ): Promise<Finding[]> {
@@ -159,13 +160,16 @@ export async function checkAnswers(
   }
 
   async function checkNextHop(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
-    const mail = { sender: postmasters[0] ?? '', recipients: partner === null ? [] : [partner] };
-    const hint = partner === null ? [createFinding('no-partner')] : [];
-    if (hop.kind === 'relay') return [...(await probeServer(hop, options, mail)), ...hint];
-    if (partner === null) return hint;
-    const hosts = await resolveMxHosts(deps, partner.slice(partner.lastIndexOf('@') + 1));
+    const envelope = {
+      sender: postmasters[0] ?? '',
+      recipients: testRecipient === null ? [] : [testRecipient],
+    };
+    const hint = testRecipient === null ? [createFinding('no-partner')] : [];
+    if (hop.kind === 'relay') return [...(await probeServer(hop, options, envelope)), ...hint];
+    if (testRecipient === null) return hint;
+    const hosts = await resolveMxHosts(deps, testRecipient.slice(testRecipient.lastIndexOf('@') + 1));
     if ('code' in hosts) return [hosts];
-    return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, mail);
+    return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, envelope);
   }
 
   const listen = request.listen ?? (request.inbound ? allAnswers.listen : null);
@@ -173,7 +177,7 @@ export async function checkAnswers(
   const findings = await Promise.all([
     ...(request.hostname ? [checkName(deps, request.hostname)] : []),
     ...(allAnswers.inbound?.kind === 'filter' ? [] : (request.domains ?? [])).map((domain) =>
-      checkDomain(deps, domain, [hostname.toLowerCase(), ...others]),
+      checkDomain(deps, domain, [hostname.toLowerCase(), ...otherHostnames]),
     ),
     ...(listen
       ? [listen.insidePort, listen.outsidePort].map((port) => checkPort(settings, listen.address, port))

@@ -20,8 +20,8 @@ const STANDARD_PORTS: Ports = { smtp: SMTP_PORT, http: HTTP_PORT, https: HTTPS_P
 const UNPRIVILEGED_PORTS: Ports = { smtp: 2526, http: 8088, https: WEBMAIL_PORT };
 const INSIDE_PORT = 2525;
 
-/** UDP needs the same privilege as TCP, and takes no connection away from a mail server on this machine. */
-function mayOpenLowPorts(): Promise<boolean> {
+/** Probes with UDP, which needs the same privilege as TCP but does not disturb a mail server on this machine. */
+function canBindPrivilegedPorts(): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     socket.once('error', ({ code }: NodeJS.ErrnoException) => socket.close(() => resolve(code !== 'EACCES')));
@@ -29,14 +29,14 @@ function mayOpenLowPorts(): Promise<boolean> {
   });
 }
 
-/** A reverse proxy holds the web ports of the public host name, possibly on this machine. */
+/** Avoids ports 80 and 443 behind a reverse proxy, which may be listening on them on this machine. */
 export async function defaultPorts({ webmail }: Answers): Promise<Ports> {
-  const ports = (await mayOpenLowPorts()) ? STANDARD_PORTS : UNPRIVILEGED_PORTS;
+  const ports = (await canBindPrivilegedPorts()) ? STANDARD_PORTS : UNPRIVILEGED_PORTS;
   return webmail?.kind === 'proxy' ? { ...UNPRIVILEGED_PORTS, smtp: ports.smtp } : ports;
 }
 
 /** A production gateway keeps its listeners. */
-export function defaultListen(
+export function defaultListenAnswer(
   { tryOut: isDemo, receive }: Settings,
   ports: Ports,
 ): NonNullable<Answers['listen']> {
@@ -53,7 +53,7 @@ export function defaultListen(
 export function withDefaults(answers: Answers, settings: Settings, ports: Ports): Answers {
   const { organisation, inbound } = answers;
   const completed = { ...answers };
-  if (inbound && settings.tryOut) completed.listen ??= defaultListen(settings, ports);
+  if (inbound && settings.tryOut) completed.listen ??= defaultListenAnswer(settings, ports);
   if (organisation)
     completed.authority ??= {
       kind: 'own',

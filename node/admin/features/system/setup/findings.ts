@@ -1,5 +1,6 @@
 /** The findings of the initial setup's tests, each with its cause and remedy. The admin UI has translations of these texts. */
 
+/** Severity and English text by finding code. The codes are part of the admin API. */
 const FINDINGS = {
   'name-here': ['good', '{{name}} resolves to {{detail}}, an address of this machine.'],
   'name-elsewhere': [

@@ -20,9 +20,9 @@ export function ruleSetFromAnswers({ encryption, rules }: Answers): RuleSet | nu
     : rules && ruleSetTemplate(rules.book, rules.always);
   if (!source) return null;
   const parsed = parseRuleSet(source);
-  const [problem] = 'problems' in parsed ? parsed.problems : parsed.doubts;
-  if (problem || !('book' in parsed)) throw new AdminRefusal('malformed', quotedText(problem ?? ''));
-  return parsed.book;
+  const [problem] = 'problems' in parsed ? parsed.problems : parsed.warnings;
+  if (problem || !('ruleSet' in parsed)) throw new AdminRefusal('malformed', quotedText(problem ?? ''));
+  return parsed.ruleSet;
 }
 
 interface RulesPlan {
@@ -40,20 +40,23 @@ export function planRules(
   { answers, rulesAnsweredAt }: FirstRun,
   leavesDemo: boolean,
 ): RulesPlan {
-  const { published, before } = models.policy.get(null);
-  const chosen = ruleSetFromAnswers(answers);
-  if (!chosen) {
+  const { published, previousPosition } = models.policy.get(null);
+  const answeredRuleSet = ruleSetFromAnswers(answers);
+  if (!answeredRuleSet) {
     const ruleSet = leavesDemo && published ? withoutDemoRules(published.book) : null;
     return { ...UNCHANGED, ruleSet, removesDemoRules: ruleSet !== null };
   }
-  if (isDeepStrictEqual(chosen, published?.book)) return UNCHANGED;
-  const areInitialRules = !published || before === null;
-  if (areInitialRules) return { ...UNCHANGED, ruleSet: chosen };
+  if (isDeepStrictEqual(answeredRuleSet, published?.book)) return UNCHANGED;
+  const areInitialRules = !published || previousPosition === null;
+  if (areInitialRules) return { ...UNCHANGED, ruleSet: answeredRuleSet };
   if (!settings.tryOut && published.by !== 'system' && published.atMs > rulesAnsweredAt)
     return { ...UNCHANGED, findings: [createFinding('rules-kept')] };
-  const replaced = published.book.rules
-    .filter((rule) => !isDemoRule(rule) && !chosen.rules.some((other) => isDeepStrictEqual(other, rule)))
+  const replacedRuleNames = published.book.rules
+    .filter(
+      (rule) => !isDemoRule(rule) && !answeredRuleSet.rules.some((other) => isDeepStrictEqual(other, rule)),
+    )
     .map(({ name }) => `“${name}”`);
-  const findings = replaced.length > 0 ? [createFinding('rules-replaced', replaced.join(', '))] : [];
-  return { ...UNCHANGED, ruleSet: chosen, findings };
+  const findings =
+    replacedRuleNames.length > 0 ? [createFinding('rules-replaced', replacedRuleNames.join(', '))] : [];
+  return { ...UNCHANGED, ruleSet: answeredRuleSet, findings };
 }

@@ -31,7 +31,7 @@ interface WebmailPlan {
 }
 
 /** The servers that an operator has paired, split into real ones and those started with `sealgate webmail` in demo mode. */
-function pairedServers({ models, settings }: ServiceDeps): Record<'real' | 'demo', string[]> {
+function groupPairedServers({ models, settings }: ServiceDeps): Record<'real' | 'demo', string[]> {
   const servers = models.webmail.servers().filter(({ isBuiltIn }) => !isBuiltIn);
   const isConfiguredLocally = settings.webmail !== undefined && !settings.webmail.builtIn;
   const mayBeDemo = settings.tryOut && !isConfiguredLocally;
@@ -44,12 +44,12 @@ export function hasWorkingWebmail(deps: ServiceDeps): boolean {
   const { settings, models } = deps;
   const isLive = !settings.tryOut && settings.webmail !== undefined;
   return (
-    pairedServers(deps).real.length > 0 ||
+    groupPairedServers(deps).real.length > 0 ||
     (isLive && models.webmail.policy.url !== null && !hasDemoWebmailUrl(models))
   );
 }
 
-function publicUrl(answer: WebmailAnswer, hostname: string): URL {
+function buildPublicUrl(answer: WebmailAnswer, hostname: string): URL {
   const port = answer.kind === 'proxy' ? HTTPS_PORT : (answer.port ?? HTTPS_PORT);
   return new URL(answer.url ?? `https://${hostname}:${port}/`);
 }
@@ -59,7 +59,7 @@ function buildListener(answer: WebmailAnswer, url: URL, address: string, ports: 
     const port = answer.port ?? Number(url.port || ports.https);
     return { builtIn: true, address, port, behindTls: false, trustedProxies: [] };
   }
-  // Webmail speaks plain HTTP to the proxy, so other machines reach it only if the proxy is on one.
+  // Webmail speaks plain HTTP to the proxy, so it listens on loopback unless a proxy runs on another machine.
   const isLocal = answer.proxies.every((proxy) => proxy === '127.0.0.1');
   return {
     builtIn: true,
@@ -76,7 +76,7 @@ export function planWebmail(
   { leavesDemo, staysInDemo, ports }: { leavesDemo: boolean; staysInDemo: boolean; ports: Ports },
 ): WebmailPlan {
   const { settings, layout, models } = deps;
-  const { demo } = pairedServers(deps);
+  const { demo } = groupPairedServers(deps);
   const unchanged: WebmailPlan = {
     listener: null,
     url: leavesDemo && hasDemoWebmailUrl(models) ? null : models.webmail.policy.url,
@@ -88,7 +88,10 @@ export function planWebmail(
   if (staysInDemo || !isNeeded || hasWorkingWebmail(deps) || (isSetUp && !answers.webmail)) return unchanged;
 
   const answer = answers.webmail ?? { kind: 'upload' };
-  const url = publicUrl(answer, publicName({ ...settings, hostname: answers.hostname ?? settings.hostname }));
+  const url = buildPublicUrl(
+    answer,
+    publicName({ ...settings, hostname: answers.hostname ?? settings.hostname }),
+  );
   const address = answers.listen?.address ?? (isSetUp ? settings.webmail?.address : undefined) ?? '0.0.0.0';
   const order = readAcmeOrder(layout, 'webmail') ?? models.sharedCertificates.get('webmail').order;
   const needsOrder = answer.kind === 'acme' && !order?.names.includes(url.hostname);

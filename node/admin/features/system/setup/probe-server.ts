@@ -17,7 +17,8 @@ export interface Server {
 /** `hostname` is the name that the gateway will have. */
 export type ProbeOptions = Pick<Settings, 'hostname' | 'send'>;
 
-export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketHost(host)}:${port}`;
+export const formatServerName = ({ host, port }: Omit<Server, 'tls'>): string =>
+  `${bracketHost(host)}:${port}`;
 
 async function openSession(
   { host, port, tls }: Server,
@@ -29,12 +30,12 @@ async function openSession(
   return openProbeSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 
-const errorCause = (error: unknown): string =>
+const describeError = (error: unknown): string =>
   (error as { reply?: string }).reply ?? (error as Error).message;
 
-function connectionFinding(server: Server, error: unknown): Finding {
-  const name = serverName(server);
-  const cause = errorCause(error).replace(`${server.host}:${server.port}: `, '');
+function toConnectionFinding(server: Server, error: unknown): Finding {
+  const name = formatServerName(server);
+  const cause = describeError(error).replace(`${server.host}:${server.port}: `, '');
   if (cause === 'ECONNREFUSED') return createFinding('server-closed', name);
   if (cause === 'ENOTFOUND') return createFinding('name-unknown', server.host);
   if (cause === 'EAI_AGAIN') return createFinding('dns-silent', server.host, cause);
@@ -53,14 +54,14 @@ const tryConnect = (server: Server, tls: TlsLevel, options: ProbeOptions): Promi
   );
 
 async function checkTls(server: Server, options: ProbeOptions): Promise<Finding[]> {
-  const name = serverName(server);
+  const name = formatServerName(server);
   const verifiedError = await tryConnect(server, 'verified', options);
   if (verifiedError === null) return [createFinding('tls-verified', name)];
   const mandatoryError = await tryConnect(server, 'mandatory', options);
   const finding =
     mandatoryError === null
-      ? createFinding('tls-unverified', name, errorCause(verifiedError))
-      : createFinding('tls-none', name, errorCause(mandatoryError));
+      ? createFinding('tls-unverified', name, describeError(verifiedError))
+      : createFinding('tls-none', name, describeError(mandatoryError));
   const meetsRequiredLevel =
     server.tls !== 'verified' && (server.tls !== 'mandatory' || mandatoryError === null);
   return meetsRequiredLevel ? [finding] : [finding, createFinding('tls-too-weak', name)];
@@ -70,13 +71,13 @@ async function checkRecipients(
   server: Server,
   options: ProbeOptions,
   sender: string,
-  to: readonly string[],
+  recipients: readonly string[],
 ): Promise<Finding[]> {
   const session = await openSession(server, options);
   try {
     const senderReply = await session.sendCommand(`MAIL FROM:<${sender}>`);
     const findings: Finding[] = [];
-    for (const address of to) {
+    for (const address of recipients) {
       const reply = senderReply.startsWith('2')
         ? await session.sendCommand(`RCPT TO:<${address}>`)
         : senderReply;
@@ -97,14 +98,14 @@ export async function probeServer(
   { sender, recipients }: { readonly sender: string; readonly recipients: readonly string[] },
 ): Promise<Finding[]> {
   const error = await tryConnect(server, 'none', options);
-  if (error !== null) return [connectionFinding(server, error)];
+  if (error !== null) return [toConnectionFinding(server, error)];
   const findings = [
-    createFinding('server-answers', serverName(server)),
+    createFinding('server-answers', formatServerName(server)),
     ...(await checkTls(server, options)),
   ];
   if (recipients.length === 0 || findings.some(({ tone }) => tone === 'bad')) return findings;
   const recipientFindings = await checkRecipients(server, options, sender, recipients).catch((error) => [
-    connectionFinding(server, error),
+    toConnectionFinding(server, error),
   ]);
   return [...findings, ...recipientFindings];
 }
@@ -113,19 +114,19 @@ export async function probeServer(
 export async function submitMessage(
   server: Server,
   options: ProbeOptions,
-  mail: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },
+  message: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },
 ): Promise<string | null> {
   let session: ProbeSession | null = null;
   try {
     session = await openSession(server, options);
-    const envelope = [`MAIL FROM:<${mail.sender}>`, `RCPT TO:<${mail.recipient}>`];
-    for (const text of [...envelope, 'DATA', [...mail.lines, '.'].join('\r\n')]) {
+    const envelope = [`MAIL FROM:<${message.sender}>`, `RCPT TO:<${message.recipient}>`];
+    for (const text of [...envelope, 'DATA', [...message.lines, '.'].join('\r\n')]) {
       const reply = await session.sendCommand(text);
       if (!reply.startsWith(text === 'DATA' ? '3' : '2')) return reply;
     }
     return null;
   } catch (error) {
-    return errorCause(error);
+    return describeError(error);
   } finally {
     session?.quit();
   }

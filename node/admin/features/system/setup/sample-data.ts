@@ -28,7 +28,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 /** The users in the demo domain that were enrolled automatically by their messages. */
 export function findSampleUsers({ users }: ReadModels): string[] {
-  return [...users.people()]
+  return [...users.listEnrolledUsers()]
     .filter(
       ({ address, byOperator, link }) =>
         !byOperator && link === undefined && !parseDomainKeysAddress(address),
@@ -103,10 +103,12 @@ const eraseKey = (deps: ServiceDeps, keyId: string, actor: Actor) =>
 
 async function erasePdfPasswords(
   deps: ServiceDeps,
-  isFrom: (sender: string) => boolean,
+  matchesSender: (sender: string) => boolean,
   actor: Actor,
 ): Promise<void> {
-  for (const { sender, recipient } of [...deps.models.pdf.pairs()].filter((pair) => isFrom(pair.sender))) {
+  for (const { sender, recipient } of [...deps.models.pdf.pairs()].filter((pair) =>
+    matchesSender(pair.sender),
+  )) {
     const stream = pdfPairStream(sender, recipient);
     await perform(deps, pdfPairDecider, stream, { type: 'ErasePdfPasswords' }, metaForStep(actor, stream));
   }
@@ -147,17 +149,18 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
  */
 async function removeFormerCas(deps: ServiceDeps, actor: Actor): Promise<void> {
   const { models, ledger } = deps;
-  const root = await ledger.readStream(caStream(ROOT_CA_ID)).catch(throwRefusal);
-  const createdAt = root.findLast(({ kind }) => kind === 'AuthorityCreated')?.position ?? 0n;
-  const former = [...models.certificates.all()].filter(
+  const rootEvents = await ledger.readStream(caStream(ROOT_CA_ID)).catch(throwRefusal);
+  const rootPosition = rootEvents.findLast(({ kind }) => kind === 'AuthorityCreated')?.position ?? 0n;
+  const formerCertificates = [...models.certificates.all()].filter(
     ({ origin, status, firstPosition, importedBy, facts }) =>
       origin === 'own-ca' &&
       status === 'revoked' &&
-      firstPosition < createdAt &&
+      firstPosition < rootPosition &&
       (facts.usages.includes('ca') || (facts.keyId === null && importedBy.startsWith('node/'))),
   );
-  for (const { facts } of former) await eraseCertificate(deps, facts.sha256, actor);
-  for (const { facts, status } of former.length > 0 ? [...models.ownKeys.all()] : [])
+  for (const { facts } of formerCertificates) await eraseCertificate(deps, facts.sha256, actor);
+  if (formerCertificates.length === 0) return;
+  for (const { facts, status } of [...models.ownKeys.all()])
     if (facts.technology === 'openpgp' && facts.owner.kind === 'authority' && status === 'retired')
       await eraseKey(deps, facts.keyId, actor);
 }

@@ -24,16 +24,16 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
-import { rowFinder } from '#node/mail/routing/mailer-table.ts';
+import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
 import { readCa } from '#node/pki/ca/own-ca.ts';
 import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
-import { settingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { authorityName, settingsFromAnswers } from './answer-settings.ts';
+import { formatCaName, settingsFromAnswers } from './answer-settings.ts';
 import { findLoops } from './check-answers.ts';
 import { defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
@@ -48,24 +48,24 @@ export const DEFAULT_SETTINGS = settingsSchema.parse({});
 export const listMailDomains = ({ models }: ServiceDeps): string[] =>
   [...models.users.domains()].map(({ domain }) => domain);
 
-export async function readCurrentAuthority(deps: ServiceDeps) {
+export async function readCurrentCa(deps: ServiceDeps) {
   const { settings, layout } = deps;
   const root = await readCa(deps);
   const subjectValue = (type: string): string =>
     (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
   // In a cluster, other gateways may already have sent mail.
-  const isUnknownOutside = settings.tryOut && !isProcessEnabled('peer', settings, layout);
+  const isCaUnused = settings.tryOut && !isProcessEnabled('peer', settings, layout);
   return {
     name: subjectValue(OID.commonName),
     organization: subjectValue(OID.organizationName),
     country: subjectValue(OID.countryName),
     crlUrl: root?.facts.crlUrl ?? '',
-    mayBeNamed: isUnknownOutside && (await canReplaceRoot(deps)),
+    mayBeNamed: isCaUnused && (await canReplaceRoot(deps)),
   };
 }
 
-function configurationWarnings(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
-  const findRoute = rowFinder(next.send.routes);
+function findConfigurationWarnings(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
+  const findRoute = createRowFinder(next.send.routes);
   const isCloud = answers.mailServer && !('host' in answers.mailServer);
   const unrouted = isCloud
     ? []
@@ -92,7 +92,7 @@ function findUnnamedBrandings({ pdf }: ReadModels, name: string, domains: readon
   return templates.get(DEFAULT_TEMPLATE)?.company === name ? unnamed : [DEFAULT_TEMPLATE, ...unnamed];
 }
 
-function languageChange(
+function planLanguageChange(
   { users }: ReadModels,
   { organisation }: Answers,
   domains: readonly string[],
@@ -104,7 +104,7 @@ function languageChange(
 }
 
 /** Behind a spam filter, the checks would see its address instead of the sender's, and SPF would fail. */
-function inboundChecksChange({ dkim }: ReadModels, { inbound }: Answers): boolean | null {
+function planInboundChecks({ dkim }: ReadModels, { inbound }: Answers): boolean | null {
   const { listeners } = dkim.checks;
   if (inbound?.kind === 'internet' && listeners !== 'all') return true;
   return inbound?.kind === 'filter' && listeners === 'all' ? false : null;
@@ -132,33 +132,33 @@ export async function planSetup(
   const staysInDemo = settings.tryOut && !leaveDemo;
   const ports = await defaultPorts(savedAnswers);
   const answers = withDefaults(savedAnswers, settings, ports);
-  const current = listMailDomains(deps);
-  const desired = answers.domains ?? [];
-  const removedDomains = current.filter(
-    (domain) => leavesDemo && domain === DEMO_DOMAIN && !desired.includes(domain),
+  const currentDomains = listMailDomains(deps);
+  const desiredDomains = answers.domains ?? [];
+  const removedDomains = currentDomains.filter(
+    (domain) => leavesDemo && domain === DEMO_DOMAIN && !desiredDomains.includes(domain),
   );
-  const addedDomains = desired.filter((domain) => !current.includes(domain));
-  const domains = [...current, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
+  const addedDomains = desiredDomains.filter((domain) => !currentDomains.includes(domain));
+  const domains = [...currentDomains, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
   // A production gateway's other domains may have other servers, names and languages.
   const answeredDomains = answers.domains ?? domains;
 
-  const root = await readCurrentAuthority(deps);
+  const root = await readCurrentCa(deps);
   const newCa = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
-  const isNew =
+  const replacesCa =
     newCa && (['organization', 'country', 'crlUrl'] as const).some((key) => newCa[key] !== root[key]);
-  const isExample = leavesDemo && !newCa && root.organization === DEFAULT_SETTINGS.ca.organization;
+  const keepsExampleCa = leavesDemo && !newCa && root.organization === DEFAULT_SETTINGS.ca.organization;
   const webmail = planWebmail(deps, answers, { leavesDemo, staysInDemo, ports });
 
-  const text = withSettingsErrors(() => settingsText(settings));
+  const text = withSettingsErrors(() => loadSettingsText(settings));
   const shared = await loadState(deps.ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM).catch(
     throwRefusal,
   );
   // Demo mode ignores the cluster's listeners, which apply once it ends.
-  const applicable = leavesDemo
+  const effectiveText = leavesDemo
     ? (applyYamlChanges(text, [{ path: ['tryOut'], value: false }]) ?? text)
     : text;
   const changes = settingsFromAnswers(answers, {
-    text: applicable,
+    text: effectiveText,
     shared: shared.values,
     domains: answeredDomains,
     staysInDemo,
@@ -181,10 +181,10 @@ export async function planSetup(
   const accounts = leavesDemo ? findSampleAccounts(models, removedDomains) : [];
   const findings = [
     ...(leavesDemo || webmail.listener ? await findBlockedPorts(settings, next) : []),
-    ...(staysInDemo ? [] : configurationWarnings(next, answers, domains)),
+    ...(staysInDemo ? [] : findConfigurationWarnings(next, answers, domains)),
     ...(staysInDemo ? [] : findForwardedPorts(next, answers, webmail.url, ports)),
     ...rules.findings,
-    ...(isExample ? [createFinding('example-authority', root.name)] : []),
+    ...(keepsExampleCa ? [createFinding('example-authority', root.name)] : []),
   ];
   const problems = plannedFindings(deps, {
     ruleSet: ruleSet ?? undefined,
@@ -207,12 +207,12 @@ export async function planSetup(
     removesDemoRules: rules.removesDemoRules,
     removedServers: webmail.removedServers,
     company: brandings.length > 0 ? company : null,
-    language: languageChange(models, answers, answeredDomains),
-    inboundChecks: staysInDemo ? null : inboundChecksChange(models, answers),
+    language: planLanguageChange(models, answers, answeredDomains),
+    inboundChecks: staysInDemo ? null : planInboundChecks(models, answers),
     webmailUrl: webmail.url === url ? null : { before: url, after: webmail.url },
     webmailCertificate: webmail.certificate,
-    authority: isNew ? authorityName(newCa.organization) : null,
-    crlUrl: isNew ? newCa.crlUrl : null,
+    authority: replacesCa ? formatCaName(newCa.organization) : null,
+    crlUrl: replacesCa ? newCa.crlUrl : null,
     book: (ruleSet && answers.rules?.book) ?? null,
     encryption: (ruleSet && answers.encryption) ?? null,
     findings,

@@ -25,6 +25,7 @@ export const setupRouter = router({
   state: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' }).query(
     ({ ctx }) => ctx.services.setup.state(),
   ),
+  /** Saves the answers of one step of the wizard. */
   answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema }))
     .mutation(({ ctx, input }) =>
@@ -39,6 +40,7 @@ export const setupRouter = router({
   plan: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ leaveTryOut }))
     .query(({ ctx, input }) => ctx.services.setup.plan(input)),
+  /** Applies the plan. */
   carryOut: change({
     access: 'system',
     roles: [],
@@ -46,7 +48,7 @@ export const setupRouter = router({
     discloses: 'nothing',
     dangerous: true,
     exposes: exposure<{ leaveTryOut: boolean }>('change-system', {
-      async binds({ leaveTryOut }, { setup }) {
+      async approvalScope({ leaveTryOut }, { setup }) {
         const { findings: _, problems: __, ...plan } = await setup.plan({ leaveTryOut });
         return plan;
       },

@@ -22,22 +22,22 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
-import { rowFinder } from '#node/mail/routing/mailer-table.ts';
+import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
 import { isRange } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { type ApplyDeps, applyPlan } from './apply-plan.ts';
+import { type ApplyPlanDeps, applyPlan } from './apply-plan.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
-import { defaultListen, defaultPorts, withDefaults } from './default-answers.ts';
+import { defaultListenAnswer, defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { ruleSetFromAnswers } from './plan-rules.ts';
 import { hasWorkingWebmail } from './plan-webmail.ts';
-import { type Server, serverName, submitMessage } from './probe-server.ts';
-import { DEFAULT_SETTINGS, listMailDomains, planSetup, readCurrentAuthority } from './setup-plan.ts';
+import { formatServerName, type Server, submitMessage } from './probe-server.ts';
+import { DEFAULT_SETTINGS, listMailDomains, planSetup, readCurrentCa } from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
-type SetupDeps = ApplyDeps & CheckDeps & GatewaysDeps;
+type SetupDeps = ApplyPlanDeps & CheckDeps & GatewaysDeps;
 
 /** Normalises the answers, and rejects invalid ones at their own step rather than at the end. */
 function validateAnswers(answers: Answers): Answers {
@@ -47,8 +47,8 @@ function validateAnswers(answers: Answers): Answers {
   const servers = [mailServer, answers.nextHop].flatMap((server) =>
     server && 'host' in server ? server.host : [],
   );
-  const withPort = servers.find((host) => host.includes(':') && !isIP(host));
-  if (withPort) throw new AdminRefusal('malformed', 'setup.invalidServer', { value: withPort });
+  const hostWithPort = servers.find((host) => host.includes(':') && !isIP(host));
+  if (hostWithPort) throw new AdminRefusal('malformed', 'setup.invalidServer', { value: hostWithPort });
   const invalidRange = [
     ...(mailServer && 'peers' in mailServer ? mailServer.peers : []),
     ...(inbound?.kind === 'filter' ? inbound.peers : []),
@@ -60,7 +60,8 @@ function validateAnswers(answers: Answers): Answers {
   const invalidUrl = urls.find((url) => url !== undefined && !URL.canParse(url));
   if (invalidUrl) throw new AdminRefusal('malformed', 'input.invalidUrl', { value: invalidUrl });
   if (answers.rules && answers.encryption) throw new AdminRefusal('malformed', 'setup.encryptionOrRules');
-  ruleSetFromAnswers(answers);
+  ruleSetFromAnswers(answers); // Throws if the rules are invalid.
+
   return { ...answers, ...(domains && { domains: [...new Set(domains.map(parseDomainInput))] }) };
 }
 
@@ -75,7 +76,7 @@ export function setupService(deps: SetupDeps) {
       const domains = listMailDomains(deps);
       const isUntouched =
         hostname === DEFAULT_SETTINGS.hostname && domains.every((domain) => domain === DEMO_DOMAIN);
-      const { name, mayBeNamed } = await readCurrentAuthority(deps);
+      const { name, mayBeNamed } = await readCurrentCa(deps);
       const gateways = await listKnownGateways(deps).catch(throwRefusal);
       const hops = tryOut ? [] : insideHops(gateways);
       const [firstDomain] = models.users.domains();
@@ -89,12 +90,12 @@ export function setupService(deps: SetupDeps) {
           name: models.pdf.getTemplate(DEFAULT_TEMPLATE, null).company,
           language: firstDomain?.settings.language ?? 'en',
         },
-        listen: defaultListen(settings, await defaultPorts(answers)),
+        listen: defaultListenAnswer(settings, await defaultPorts(answers)),
         hasWebmailServer: hasWorkingWebmail(deps),
         authority: { name, mayBeNamed },
         isOffered: tryOut && !isDeclined && (isUntouched || Object.keys(answers).length > 0),
-        lines: hops.length > 0 ? mailServerConfig(answers, hops) : null,
-        inside: hops.map(serverName).join(', ') || null,
+        lines: hops.length > 0 ? buildMailServerCommands(answers, hops) : null,
+        inside: hops.map(formatServerName).join(', ') || null,
         mxHosts: uniqueHostnames(gateways),
       };
     },
@@ -115,12 +116,12 @@ export function setupService(deps: SetupDeps) {
       const mergedAnswers = { ...(await readFirstRun()).answers, ...request };
       const ports = await defaultPorts(mergedAnswers);
       const gateways = await listKnownGateways(deps).catch(throwRefusal);
-      const others = uniqueHostnames(gateways.filter(({ name }) => name !== settings.node));
+      const otherHostnames = uniqueHostnames(gateways.filter(({ name }) => name !== settings.node));
       return checkAnswers(deps, {
         current: request,
         allAnswers: withDefaults(mergedAnswers, settings, ports),
         httpPort: ports.http,
-        others,
+        otherHostnames,
         partner: partner ? parseAddressInput(partner) : null,
       });
     },
@@ -146,7 +147,7 @@ function findSubmissionServer(settings: Settings, sender: string): Server | null
       tls: 'none',
     };
   }
-  const row = rowFinder(settings.send.routes)(sender);
+  const row = createRowFinder(settings.send.routes)(sender);
   // The default route leads outside, so the message would bypass the gateway.
   return row === null || row.domain === '*' || row.host.startsWith('mx:') ? null : row;
 }
@@ -178,13 +179,13 @@ async function sendTestMail(
   const refusal = await submitMessage(server, settings, { sender, recipient, lines });
   const finding =
     refusal === null
-      ? createFinding('handed-over', serverName(server))
+      ? createFinding('handed-over', formatServerName(server))
       : createFinding('send-yourself', sender, refusal);
   return { sinceMs, finding };
 }
 
 /** Generates the commands that make the internal mail server send all outgoing mail to the gateways. */
-function mailServerConfig({ mailServer }: Answers, hops: readonly Hop[]): string | null {
+function buildMailServerCommands({ mailServer }: Answers, hops: readonly Hop[]): string | null {
   if (mailServer?.kind === 'postfix') return postfixCommands(hops, 'smtp_tls_security_level = may');
   return mailServer?.kind === 'exchange' ? exchangeCommands(hops) : null;
 }

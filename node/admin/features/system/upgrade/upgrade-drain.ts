@@ -20,7 +20,7 @@ import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const RUN_LEVEL_DELAY_MS = 2000; // A run level takes effect within a second.
 
-export type DrainDeps = ServiceDeps & { readonly others: Pick<PeerProxyClient, 'drain'> };
+export type UpgradeDrainDeps = ServiceDeps & { readonly others: Pick<PeerProxyClient, 'drain'> };
 
 /** The actor for a gateway's upgrade steps, which are recorded with the operator's reason. */
 export function gatewayActor({ models }: ServiceDeps, node: string): Actor {
@@ -46,7 +46,7 @@ export async function loadDepartureByOrigin({
 }
 
 /** Who set a run level at which no mail is accepted; null if the gateway is running. */
-function pauseOrigin({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
+function getPauseOrigin({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
   const runLevel = readRunLevel(layout);
   if (runLevel === null || runLevel.level === 'running') return null;
   return runLevel.actor.startsWith('node/') ? 'upgrade' : 'operator';
@@ -54,10 +54,10 @@ function pauseOrigin({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
 
 export async function isDrainedByOperator(deps: ServiceDeps, node: string): Promise<boolean> {
   const { operator } = await loadDepartureByOrigin(deps);
-  return (operator?.node === node && operator.givenUp === '') || pauseOrigin(deps) === 'operator';
+  return (operator?.node === node && operator.givenUp === '') || getPauseOrigin(deps) === 'operator';
 }
 
-export function createDrainStep(deps: DrainDeps, status: StatusService, node: string) {
+export function createDrainStep(deps: UpgradeDrainDeps, status: StatusService, node: string) {
   async function drainToPeers({ revision }: Upgrade): Promise<StepOutcome> {
     const isLeaving = (): boolean => deps.models.gateways.departure?.node === node;
     if (!isLeaving()) {
@@ -66,25 +66,25 @@ export function createDrainStep(deps: DrainDeps, status: StatusService, node: st
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false } as const;
       await perform(deps, clusterDecider, CLUSTER_STREAM, command, actor);
     }
-    if (!isLeaving()) return { kind: 'fault', reason: 'an operator has cancelled its drain' };
-    const givenUp = deps.models.gateways.departure?.givenUp;
-    if (givenUp) return { kind: 'fault', reason: givenUp };
+    if (!isLeaving()) return { kind: 'failed', reason: 'an operator has cancelled its drain' };
+    const abortReason = deps.models.gateways.departure?.givenUp;
+    if (abortReason) return { kind: 'failed', reason: abortReason };
     const state = await deps.others.drain(node);
-    if (!state?.draining) return { kind: 'waits', reason: 'it has not begun to hand over its messages' };
-    return isDrained(state) ? DONE : { kind: 'goes-on', reason: `${state.left} messages are left` };
+    if (!state?.draining) return { kind: 'waiting', reason: 'it has not begun to hand over its messages' };
+    return isDrained(state) ? DONE : { kind: 'in-progress', reason: `${state.left} messages are left` };
   }
 
   async function pause(): Promise<StepOutcome> {
-    if (pauseOrigin(deps) === null)
+    if (getPauseOrigin(deps) === null)
       await runHostAction(deps, { act: 'run-level', level: 'draining' }, gatewayActor(deps, node));
     const { mails, runLevel } = await readMachineState(deps, {
       status: () => status.status({ skipPortProbes: true }),
     });
     const remaining = mails.inLine + mails.fresh;
-    if (remaining > 0) return { kind: 'waits', reason: `${remaining} messages are being processed` };
+    if (remaining > 0) return { kind: 'waiting', reason: `${remaining} messages are being processed` };
     return Date.now() - (runLevel?.sinceMs ?? 0) > RUN_LEVEL_DELAY_MS
       ? DONE
-      : { kind: 'waits', reason: 'waiting for it to stop accepting mail' };
+      : { kind: 'waiting', reason: 'waiting for it to stop accepting mail' };
   }
 
   return async (mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
@@ -104,6 +104,6 @@ export async function cancelUpgradeDeparture(deps: ServiceDeps, node: string, ac
 /** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */
 export async function endOwnDrain(deps: ServiceDeps, node: string): Promise<void> {
   await cancelUpgradeDeparture(deps, node, gatewayActor(deps, node));
-  if (pauseOrigin(deps) === 'upgrade' && !shouldStayDrained(deps.models.upgrade.last, node))
+  if (getPauseOrigin(deps) === 'upgrade' && !shouldStayDrained(deps.models.upgrade.last, node))
     await runHostAction(deps, { act: 'run-level', level: 'running' }, gatewayActor(deps, node));
 }

@@ -24,13 +24,13 @@ import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server
 import {
   checkVersionAvailable,
   chooseDrainMode,
-  commonVersions,
   describeObstacle,
   findUpgradeObstacles,
+  getUpgradeOrder,
+  listCommonVersions,
+  listOutdatedGateways,
   type Obstacle,
-  outdatedGateways,
   type Survey,
-  upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
@@ -40,11 +40,11 @@ import type { RequestedUpgrade } from '#projections/upgrade.ts';
 import {
   cancelUpgradeDeparture,
   createDrainStep,
-  type DrainDeps,
   endOwnDrain,
   gatewayActor,
+  type UpgradeDrainDeps,
 } from './upgrade-drain.ts';
-import { createSurveyor, type SurveyDeps, UPGRADE_FACTS } from './upgrade-survey.ts';
+import { createUpgradeSurvey, type SurveyDeps, UPGRADE_FACTS } from './upgrade-survey.ts';
 
 export interface UpgradePlan {
   /** The requested version, or else the newest available; empty if there is none. */
@@ -66,7 +66,7 @@ export interface UpgradePlan {
   readonly witnesses: readonly string[];
   /** Why the upgrade cannot start now, one sentence each. */
   readonly obstacles: readonly string[];
-  /** The same obstacles as message codes. One that has no code is its English text. */
+  /** The same obstacles as message codes. An obstacle without a code is given as English text. */
   readonly obstacleCodes: readonly Obstacle[];
 }
 
@@ -105,13 +105,13 @@ const UPGRADE_PROGRESS = definePeerRequest('upgrade-turn', z.object({}), z.objec
 
 export type Upgrades = ReturnType<typeof createUpgrades>;
 
-type UpgradeDeps = SurveyDeps & DrainDeps;
+type UpgradeDeps = SurveyDeps & UpgradeDrainDeps;
 
 export function createUpgrades(deps: UpgradeDeps, status: StatusService, installer: Installer) {
   const { models, cluster, others, settings } = deps;
-  const { loadOwnFacts, ...checks } = createSurveyor(deps, status, installer);
+  const { loadOwnFacts, ...checks } = createUpgradeSurvey(deps, status, installer);
   const job = new UpgradeJob();
-  let self: string | undefined;
+  let localNode: string | undefined;
 
   /** Resolves to null if the gateway does not respond. */
   async function fetchWaitReason(node: string): Promise<string | null> {
@@ -129,8 +129,8 @@ export function createUpgrades(deps: UpgradeDeps, status: StatusService, install
     /** Call every few seconds. Rejects with the event log's errors. */
     async poll(): Promise<void> {
       if (models.upgrade.last === null) return;
-      self ??= (await cluster.view()).self;
-      const node = self;
+      localNode ??= (await cluster.view()).self;
+      const node = localNode;
       const upgrade = models.upgrade.last; // Read before ending the drain: a step must not see an earlier attempt's drain.
       await endOwnDrain(deps, node);
       await job.poll(upgrade, {
@@ -140,8 +140,8 @@ export function createUpgrades(deps: UpgradeDeps, status: StatusService, install
         version: VERSION,
         installer,
         drain: createDrainStep(deps, status, node),
-        isResponding: async (other) =>
-          (await cluster.view()).quorum ? (await fetchWaitReason(other)) !== null : null,
+        isResponding: async (peerNode) =>
+          (await cluster.view()).quorum ? (await fetchWaitReason(peerNode)) !== null : null,
         record: (command) => executeCommand(deps, command, gatewayActor(deps, node)),
         nowMs: () => performance.now(),
       });
@@ -184,7 +184,7 @@ function upgradeService(
       );
       return {
         gateways,
-        leftOut: last?.state === 'complete' ? outdatedGateways(gateways, last.version) : [],
+        leftOut: last?.state === 'complete' ? listOutdatedGateways(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
         upgrade: last && (await toRow(last).catch(throwRefusal)),
       };
@@ -201,10 +201,10 @@ function upgradeService(
       if (last?.state === 'running' && last.version === version) return;
       if (getUpgradingGateway(last) !== null) throw refusal('another-upgrade');
       const surveyResult = await survey().catch(throwRefusal);
-      const obstacles = buildPlan(surveyResult, version, withoutDrain).obstacleCodes.map(obstacleText);
+      const obstacles = buildPlan(surveyResult, version, withoutDrain).obstacleCodes.map(toRefusalText);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
-      const gateways = upgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
+      const gateways = getUpgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
       const request = { version, gateways, withoutDrain, patienceMs: minutes * MINUTE_MS }; // `patienceMs` is the timeout for each step (legacy name).
       await executeCommand(deps, { type: 'BeginUpgrade', ...request }, actor);
     },
@@ -227,16 +227,16 @@ function upgradeService(
   };
 }
 
-const obstacleText = (obstacle: Obstacle): RefusalText =>
+const toRefusalText = (obstacle: Obstacle): RefusalText =>
   typeof obstacle === 'string'
     ? quotedText(obstacle)
     : { message: describeObstacle(obstacle), messageCode: obstacle };
 
 function buildPlan(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;
-  const offers = commonVersions(survey);
+  const offers = listCommonVersions(survey);
   const version = requestedVersion ?? offers.at(-1) ?? '';
-  const pendingGateways = upgradeOrder(survey, version);
+  const pendingGateways = getUpgradeOrder(survey, version);
   const missingVersionProblems =
     version === '' ? [] : pendingGateways.map((member) => checkVersionAvailable(member, version));
   const obstacles = [

@@ -29,20 +29,20 @@ export const UPGRADE_FACTS = definePeerRequest('upgrade-facts', z.object({}), ga
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
-  readonly others: Pick<PeerProxyClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 /** Its methods reject with the ledger's errors. */
-export function createSurveyor(deps: SurveyDeps, service: StatusService, installer: Installer) {
+export function createUpgradeSurvey(deps: SurveyDeps, statusService: StatusService, installer: Installer) {
   const { cluster, ledger, others, settings } = deps;
 
   async function readCluster() {
-    const [view, { engine, settling }, log] = await Promise.all([
+    const [view, { etcdMembers, settling }, log] = await Promise.all([
       cluster.view(),
       cluster.details(),
       ledger.status(),
     ]);
-    return { view, settling, members: toObservedMembers({ view, log, engine }) };
+    return { view, settling, members: toObservedMembers({ view, log, engine: etcdMembers }) };
   }
 
   async function findHealthProblem(status: GatewayStatus): Promise<string> {
@@ -53,14 +53,18 @@ export function createSurveyor(deps: SurveyDeps, service: StatusService, install
     if (!status.log?.writable)
       return `it cannot record changes (${status.log?.reason ?? 'its event log is not responding'})`;
     const { view, members } = await readCluster();
-    const reported = view.members.find(({ node }) => node === view.self)?.version;
-    if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
+    const reportedVersion = view.members.find(({ node }) => node === view.self)?.version;
+    if (reportedVersion !== VERSION)
+      return `its processes run two versions, ${reportedVersion} and ${VERSION}`;
     const ownMember = members.find(({ node }) => node === view.self);
     return view.mode === 'single' || !ownMember ? '' : describeLag(ownMember);
   }
 
   async function loadOwnFacts(): Promise<GatewayFacts> {
-    const [status, { self }] = await Promise.all([service.status({ skipPortProbes: true }), cluster.view()]);
+    const [status, { self }] = await Promise.all([
+      statusService.status({ skipPortProbes: true }),
+      cluster.view(),
+    ]);
     const installerState = await loadInstallerFacts(installer);
     return {
       ...installerState,
@@ -77,10 +81,10 @@ export function createSurveyor(deps: SurveyDeps, service: StatusService, install
 
   return {
     loadOwnFacts,
-    healthProblem: async () => findHealthProblem(await service.status({ skipPortProbes: true })),
+    healthProblem: async () => findHealthProblem(await statusService.status({ skipPortProbes: true })),
     async mailRefusalReason(): Promise<string> {
       if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
-      const status = await service.status();
+      const status = await statusService.status();
       if (isReady(status)) return '';
       return ['it accepts no mail', ...allAlerts(status, Date.now()).map(({ code }) => code)].join(', ');
     },
@@ -92,12 +96,14 @@ export function createSurveyor(deps: SurveyDeps, service: StatusService, install
         return { node, name, role, alive, facts };
       });
       const surveyedMembers = await Promise.all(surveyed);
-      const replaced = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
+      const replacement = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
       const { operator } = await loadDepartureByOrigin(deps);
       const departure = operator?.givenUp === '' ? operator : null;
-      const leaving = departure?.aim === 'out' ? obstacle('leaving') : '';
-      const busy = replaced ? obstacle('replacing', { name: replaced.name }) : leaving || settling;
-      return { members: surveyedMembers, busy, hasDeparture: departure !== null };
+      const departureObstacle = departure?.aim === 'out' ? obstacle('leaving') : '';
+      const pendingOperation = replacement
+        ? obstacle('replacing', { name: replacement.name })
+        : departureObstacle || settling;
+      return { members: surveyedMembers, pendingOperation, hasDrainedMember: departure !== null };
     },
   };
 }
@@ -112,8 +118,8 @@ async function loadInstallerFacts(
 ): Promise<Pick<GatewayFacts, 'offers' | 'isInstalling' | 'unwell'>> {
   if (!installer.isAvailable()) return { offers: null, isInstalling: false, unwell: '' };
   try {
-    const isInstalling = (await installer.last())?.end === 'running';
-    return { offers: [...(await installer.offers())], isInstalling, unwell: '' };
+    const isInstalling = (await installer.getLastInstallation())?.status === 'running';
+    return { offers: [...(await installer.listVersions())], isInstalling, unwell: '' };
   } catch (error) {
     return { offers: [], isInstalling: false, unwell: (error as Error).message };
   }

@@ -34,24 +34,24 @@ const firstText = (entry: DirectoryEntry, name: string): string =>
   toSingleLine(firstValue(entry, name).toString('utf8'));
 
 export function toAccount(entry: DirectoryEntry): Account {
-  const text = (name: string): string => firstText(entry, name);
+  const readText = (name: string): string => firstText(entry, name);
   return {
-    id: firstValue(entry, 'objectguid').toString('hex') || text('entryuuid') || entryKey(entry.dn),
-    name: [...(text('displayname') || text('cn'))].slice(0, NAME_CHARACTERS_MAX).join(''),
+    id: firstValue(entry, 'objectguid').toString('hex') || readText('entryuuid') || entryKey(entry.dn),
+    name: [...(readText('displayname') || readText('cn'))].slice(0, NAME_CHARACTERS_MAX).join(''),
   };
 }
 
 /** Whether the account is disabled, locked by an administrator or expired. */
 export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
   if (accountKind(entry) === 'shared') return false;
-  const text = (name: string): string => firstText(entry, name);
+  const readText = (name: string): string => firstText(entry, name);
   // "Never" is 0 or 2^63-1 for accountExpires ([MS-ADA1] 2.1), and 0 or -1 for shadowExpire (shadow(5)).
-  const ticks = Number(text('accountexpires'));
-  const days = Number(text('shadowexpire'));
+  const ticks = Number(readText('accountexpires'));
+  const days = Number(readText('shadowexpire'));
   return (
-    (Number(text('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
-    text('nsaccountlock').toLowerCase() === 'true' || // 389 Directory Server and FreeIPA.
-    PERMANENT_LOCK.test(text('pwdaccountlockedtime')) ||
+    (Number(readText('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
+    readText('nsaccountlock').toLowerCase() === 'true' || // 389 Directory Server and FreeIPA.
+    PERMANENT_LOCK.test(readText('pwdaccountlockedtime')) ||
     (ticks > 0 && WINDOWS_EPOCH_MS + ticks / WINDOWS_TICKS_PER_MS <= atMs) ||
     (days > 0 && days * DAY_MS <= atMs)
   );
@@ -72,7 +72,7 @@ export function findUserEntries({ name, also: aliases }: ListEntry, byName: Entr
 }
 
 /** Adds the account IDs by which lists recognise a user after an address change. A DN is not used, since it may be reassigned. */
-export function withIds(user: ListEntry, byName: EntriesByName): ListEntry {
+export function withAccountIds(user: ListEntry, byName: EntriesByName): ListEntry {
   const ids = findUserEntries(user, byName).flatMap((entry) => {
     const { id } = toAccount(entry);
     return id === entryKey(entry.dn) ? [] : [idKey(id)];

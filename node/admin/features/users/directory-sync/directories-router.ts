@@ -29,7 +29,7 @@ export const directoriesRouter = router({
         settings: (await directories.list()).find((directory) => directory.settings.name === settings.name)
           ?.settings,
       }),
-      shows: ({ settings }) => ({ name: settings.name, settings }),
+      describe: ({ settings }) => ({ name: settings.name, settings }),
       harmless: ['settings.everyMinutes', 'settings.patienceHours'],
     }),
   })

@@ -28,13 +28,13 @@ import {
 import { testServers } from './test-servers.ts';
 
 interface Deps extends PublishingDeps {
-  readonly readings: ReadScheduler;
+  readonly readScheduler: ReadScheduler;
 }
 
 export type DirectoriesService = ReturnType<typeof directoriesService>;
 
 export function directoriesService(deps: Deps) {
-  const { models, keys, readings, nowMs } = deps;
+  const { models, keys, readScheduler, nowMs } = deps;
 
   async function withSealedPassword(settings: DirectorySettings): Promise<DirectorySettings> {
     if (settings.cloud) return { ...settings, cloud: await withSealedSecret(settings.cloud, settings) };
@@ -48,7 +48,7 @@ export function directoriesService(deps: Deps) {
   /** A stored secret is reused only for the endpoints that it was entered for. */
   async function withSealedSecret(cloud: CloudDirectory, { name, authority }: DirectorySettings) {
     if (cloud.secret !== '') {
-      const expiresOn = secretExpiry(cloud);
+      const expiresOn = readSecretExpiry(cloud);
       return { ...cloud, expiresOn, secret: await sealPassword(keys, cloud.secret).catch(throwRefusal) };
     }
     const stored = models.directories.find(name)?.settings;
@@ -62,15 +62,15 @@ export function directoriesService(deps: Deps) {
   /** A stored password is reused only for the servers and connection settings that it was entered for. */
   function getStoredPassword({ name, servers, follow, startTls, authority }: DirectorySettings): string {
     const stored = models.directories.find(name)?.settings;
-    const isSame = stored?.startTls === startTls && stored.authority === authority;
+    const hasSameTls = stored?.startTls === startTls && stored.authority === authority;
     const isSubset = (subset: readonly string[], superset: readonly string[]) =>
       subset.every((server) => superset.includes(server));
-    if (stored?.user && isSame && isSubset(servers, stored.servers) && isSubset(follow, stored.follow))
+    if (stored?.user && hasSameTls && isSubset(servers, stored.servers) && isSubset(follow, stored.follow))
       return stored.user.password;
     throw new AdminRefusal('malformed', 'directories.passwordMissing');
   }
 
-  /** A cloud directory usually does respond, with a refusal. */
+  /** A cloud directory is reported as unreadable, because it usually responds with an error. */
   function unreachableError(name: string, failure: FetchFailure): AdminRefusal {
     const isCloud = models.directories.find(name)?.settings.cloud !== undefined;
     return new AdminRefusal('unavailable', isCloud ? 'directories.unreadable' : 'directories.notResponding', {
@@ -83,7 +83,7 @@ export function directoriesService(deps: Deps) {
     if (!stored?.isStarted) return;
     // Another gateway may have synchronised it more recently than this one.
     const since = Math.max(
-      readings.lastReadAtMs(name) ?? 0,
+      readScheduler.lastReadAtMs(name) ?? 0,
       nowMs() - stored.settings.everyMinutes * MINUTE_MS,
     );
     await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, actor);
@@ -92,7 +92,7 @@ export function directoriesService(deps: Deps) {
   return {
     async list(): Promise<readonly DirectoryRow[]> {
       const seats = new Map<string, number>();
-      for (const { link } of models.users.people())
+      for (const { link } of models.users.listEnrolledUsers())
         if (link) seats.set(link.directory, (seats.get(link.directory) ?? 0) + 1);
       return models.directories.all().map((directory) => {
         const { settings, isStarted, condition } = directory;
@@ -107,7 +107,7 @@ export function directoriesService(deps: Deps) {
           condition,
           isStale: isStale(directory, nowMs()),
           seats: seats.get(directoryKey(name)) ?? 0,
-          readAtMs: deps.past ? null : readings.lastReadAtMs(name),
+          readAtMs: deps.past ? null : readScheduler.lastReadAtMs(name),
         };
       });
     },
@@ -128,15 +128,15 @@ export function directoriesService(deps: Deps) {
     test: async ({ settings }: { settings: DirectorySettings }) =>
       testServers(deps, await withSealedPassword(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
-      const plan = await readings.enqueue(() => loadSyncPlan(deps, name));
+      const plan = await readScheduler.enqueue(() => loadSyncPlan(deps, name));
       if ('failure' in plan) throw unreachableError(name, plan.failure);
       return plan.preview;
     },
     /** `confirmed` means that the operator has reviewed the preview. It is required for the first sync and after a halt. */
     sync: ({ name, confirmed }: { name: string; confirmed: boolean }, actor: Actor): Promise<SyncPreview> =>
-      readings.enqueue(async () => {
+      readScheduler.enqueue(async () => {
         const result = await synchronise(deps, name, confirmed, actor);
-        if (result.kind === 'silent') {
+        if (result.kind === 'unreachable') {
           await recordUnreachable(name, describeDirectoryFailure(result.failure).message, actor);
           throw unreachableError(name, result.failure);
         }
@@ -145,14 +145,14 @@ export function directoriesService(deps: Deps) {
           if (isStarted) await recordCondition(deps, name, { kind: 'halted', reasons }, actor);
           throw haltRefusal(result.preview);
         }
-        readings.recordRead(name, nowMs());
+        readScheduler.recordRead(name, nowMs());
         await recordCondition(deps, name, conditionAfterSync(result.preview), actor);
         return result.preview;
       }),
   };
 }
 
-function secretExpiry(cloud: CloudDirectory): string | null {
+function readSecretExpiry(cloud: CloudDirectory): string | null {
   try {
     return checkSecret(cloud);
   } catch (error) {

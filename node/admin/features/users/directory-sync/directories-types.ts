@@ -23,14 +23,14 @@ export interface DirectoryRow {
 
 /** The result of testing a server. Each value has its own remedy. */
 export type ServerFinding =
-  | 'well'
-  | 'no-such-name'
+  | 'well' // The test succeeded.
+  | 'no-such-name' // The host name does not resolve.
   | 'not-allowed' // A private address that is not in `fetch.allowPrivate`.
   | 'no-connection'
   | 'certificate'
   | 'sign-in'
-  | 'base'
-  | 'nobody'
+  | 'base' // The base DN is invalid or does not exist.
+  | 'nobody' // No user matches the filter.
   | 'secret-expired' // This and the next two occur only with a cloud directory.
   | 'permission'
   | 'throttled'

@@ -3,7 +3,7 @@
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { breaksRule, type Directory, hasOnlyNameClashes } from '#domain/users/directories.ts';
 
-export interface DirectoryConcern {
+export interface DirectoryProblem {
   readonly code:
     | 'directory-waiting'
     | 'directory-halted'
@@ -17,6 +17,7 @@ export interface DirectoryConcern {
   readonly name: string;
   /** Why it is unreachable or rejects certificates, or what a sync would remove. */
   readonly why: string;
+  /** How long it has been unreachable. */
   readonly hours: number;
   /** When its secret expires. */
   readonly day?: string;
@@ -26,24 +27,27 @@ export interface DirectoryConcern {
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
   condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // `patienceHours` is the timeout (legacy name).
 
-const SECRET_NOTICE_MS = 30 * DAY_MS;
+const SECRET_EXPIRY_WARNING_MS = 30 * DAY_MS;
 
-export const directoryProblems = (directories: readonly Directory[], nowMs: number): DirectoryConcern[] => [
-  ...syncProblems(directories, nowMs),
-  ...expiringSecrets(directories, nowMs),
+export const findDirectoryProblems = (
+  directories: readonly Directory[],
+  nowMs: number,
+): DirectoryProblem[] => [
+  ...findSyncProblems(directories, nowMs),
+  ...findExpiringSecrets(directories, nowMs),
 ];
 
-function expiringSecrets(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
-  return directories.flatMap(({ settings: { name, cloud } }): DirectoryConcern[] => {
+function findExpiringSecrets(directories: readonly Directory[], nowMs: number): DirectoryProblem[] {
+  return directories.flatMap(({ settings: { name, cloud } }): DirectoryProblem[] => {
     const day = cloud?.expiresOn;
-    if (!day || nowMs < Date.parse(day) - SECRET_NOTICE_MS) return [];
+    if (!day || nowMs < Date.parse(day) - SECRET_EXPIRY_WARNING_MS) return [];
     const code = nowMs < Date.parse(day) + DAY_MS ? 'directory-secret-expiring' : 'directory-secret-expired';
     return [{ code, name, why: '', hours: 0, day }];
   });
 }
 
-function syncProblems(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
-  return directories.flatMap((directory): DirectoryConcern[] => {
+function findSyncProblems(directories: readonly Directory[], nowMs: number): DirectoryProblem[] {
+  return directories.flatMap((directory): DirectoryProblem[] => {
     const { condition, isStarted } = directory;
     const { name } = directory.settings;
     if (!isStarted) return [{ code: 'directory-waiting', name, why: '', hours: 0 }];

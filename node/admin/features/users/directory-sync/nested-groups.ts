@@ -3,7 +3,7 @@
 import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { FILTERS } from '#node/admin/features/users/directory/read-server.ts';
-import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
+import { escapeFilterValue } from '#node/platform/fetch/escape-filter-value.ts';
 import type { DirectoryEntry, DirectoryResult } from '#node/platform/fetch/port.ts';
 
 const TERMS_CHARS_MAX = 3500; // `fetch` accepts filters of up to 4,000 characters.
@@ -17,7 +17,7 @@ const memberDns = ({ attributes }: DirectoryEntry): string[] => [
 ];
 
 /** Searches by name, because servers differ in how a filter can match a DN. */
-function* groupFilters(dns: readonly string[]): Generator<string> {
+function* buildGroupFilters(dns: readonly string[]): Generator<string> {
   let terms = '';
   for (const name of new Set(dns.map(commonName))) {
     const term = `(cn=${escapeFilterValue(name)})`;
@@ -36,18 +36,18 @@ export async function withNestedMembers(
   search: (filter: string) => Promise<DirectoryResult>,
 ): Promise<DirectoryResult> {
   const seen = new Set([...groups, ...users].map(({ dn }) => dnKey(dn)));
-  const omitted = new Map<string, DirectoryEntry>();
+  const omittedGroups = new Map<string, DirectoryEntry>();
   for (let level = groups; level.length > 0; ) {
-    const unknown = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
-    const pendingKeys = new Set(unknown.map(dnKey));
+    const unknownDns = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
+    const pendingKeys = new Set(unknownDns.map(dnKey));
     for (const key of pendingKeys) seen.add(key);
     const nestedGroups: DirectoryEntry[] = [];
-    for (const filter of groupFilters(unknown)) {
+    for (const filter of buildGroupFilters(unknownDns)) {
       const result = await search(filter);
       if (result.kind !== 'ok') return result;
       nestedGroups.push(...result.entries.filter(({ dn }) => pendingKeys.has(dnKey(dn))));
     }
-    for (const group of nestedGroups) omitted.set(dnKey(group.dn), group);
+    for (const group of nestedGroups) omittedGroups.set(dnKey(group.dn), group);
     level = nestedGroups;
   }
   // A primary group does not list its members.
@@ -57,19 +57,19 @@ export async function withNestedMembers(
   const linksByGroup = Map.groupBy(links, ({ group }) => dnKey(group));
 
   function flatten(group: DirectoryEntry): DirectoryEntry {
-    const parts = new Set([group]);
+    const includedGroups = new Set([group]);
     const members = new Set(memberDns(group));
-    for (const part of parts) {
-      for (const dn of memberDns(part)) {
-        const nested = omitted.get(dnKey(dn));
-        if (nested) parts.add(nested);
+    for (const includedGroup of includedGroups) {
+      for (const dn of memberDns(includedGroup)) {
+        const nested = omittedGroups.get(dnKey(dn));
+        if (nested) includedGroups.add(nested);
         else members.add(dn);
       }
-      for (const { dn } of linksByGroup.get(dnKey(part.dn)) ?? []) members.add(dn);
+      for (const { dn } of linksByGroup.get(dnKey(includedGroup.dn)) ?? []) members.add(dn);
     }
-    if (parts.size === 1) return group;
+    if (includedGroups.size === 1) return group;
     const member = [...members].map((dn) => Buffer.from(dn));
-    const memberuid = [...parts].flatMap(({ attributes }) => attributes.memberuid ?? []);
+    const memberuid = [...includedGroups].flatMap(({ attributes }) => attributes.memberuid ?? []);
     return { dn: group.dn, attributes: { ...group.attributes, member, uniquemember: [], memberuid } };
   }
 

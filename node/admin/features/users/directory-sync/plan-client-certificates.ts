@@ -7,14 +7,14 @@
 
 import { createHash } from 'node:crypto';
 import type { CertificateDetails } from '#domain/pki/certificates/certificate.ts';
-import { CERTIFICATES_MAX, type Holder } from '#domain/users/client-certificates.ts';
+import { CERTIFICATES_MAX, type ClientCertificateHolder } from '#domain/users/client-certificates.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
@@ -37,19 +37,20 @@ export interface CertificateSources {
   /** The user list after this sync; `lists` covers all lists. */
   readonly users: ReadonlyMap<string, ListEntry>;
   readonly lists: Pick<DirectoryProjection, 'findPrimaryAddress'>;
+  /** The fingerprints of each user's certificates before the sync, by address. */
   readonly before: ReadonlyMap<string, readonly string[]>;
   readonly atMs: number;
 }
 
 export interface ClientCertificatesPlan {
   /** Certificates that are not stored yet. */
-  readonly unknown: readonly CertificateDetails[];
-  readonly changes: readonly Holder[];
+  readonly newCertificates: readonly CertificateDetails[];
+  readonly changes: readonly ClientCertificateHolder[];
   /** Number of users with a certificate before the sync; `size` is the number after it. */
   readonly sizeBefore: number;
   readonly size: number;
   /** Number of users who lose all certificates although one was still valid. */
-  readonly vanished: number;
+  readonly lostCount: number;
   /** Certificates that are skipped. */
   readonly passedOver: readonly SkippedCertificate[];
 }
@@ -63,7 +64,7 @@ interface FoundCertificate {
 export function planClientCertificates(sources: CertificateSources): ClientCertificatesPlan {
   const { models, before, atMs } = sources;
   const after = new Map<string, readonly string[]>();
-  const unknown = new Map<string, CertificateDetails>();
+  const newCertificates = new Map<string, CertificateDetails>();
   const skipped: SkippedCertificate[] = [];
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
   const alreadyChecked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
@@ -77,14 +78,14 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
     for (const candidate of extractCertificates(models, entries, alreadyChecked?.get(address) ?? [])) {
       if (candidate === null) skipped.push({ address, why: 'unreadable' });
       else if (isClientCertificate(models, candidate)) {
-        const reason = rejectionReason(sources, address, candidate);
+        const reason = findSkipReason(sources, address, candidate);
         if (reason === null) usable.push(candidate.facts);
         else skipped.push({ address, why: reason });
       }
     }
     const accepted = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
     for (const facts of accepted)
-      if (!models.certificates.get(facts.sha256)) unknown.set(facts.sha256, facts);
+      if (!models.certificates.get(facts.sha256)) newCertificates.set(facts.sha256, facts);
     const fingerprints = accepted.map(({ sha256 }) => sha256);
     if (fingerprints.length > 0) after.set(address, fingerprints);
   }
@@ -93,11 +94,17 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
     .filter(({ address, certificates }) => certificates.join() !== (before.get(address) ?? []).join());
   const isUnexpired = (sha256: string): boolean =>
     (models.certificates.get(sha256)?.facts.notAfter ?? 0) >= atMs;
-  const vanished = [...before].filter(
+  const lostCount = [...before].filter(
     ([address, previous]) => !after.has(address) && previous.some(isUnexpired),
   ).length;
   const sizes = { sizeBefore: before.size, size: after.size };
-  return { unknown: [...unknown.values()], changes, ...sizes, vanished, passedOver: skipped };
+  return {
+    newCertificates: [...newCertificates.values()],
+    changes,
+    ...sizes,
+    lostCount,
+    passedOver: skipped,
+  };
 }
 
 const latestExpiryFirst = (a: CertificateDetails, b: CertificateDetails): number =>
@@ -124,15 +131,16 @@ function entriesByUser(sources: CertificateSources): Map<string, UserEntries> {
     const enabledEntries = findUserEntries(user, accounts).filter((entry) => !isDisabled(entry, atMs));
     if (!enabledEntries.some(({ dn }) => withCertificates.has(dn))) continue;
     if (![address, ...user.also].some(isInternal)) continue;
-    const eligible = withAllAddresses(enabledEntries);
+    const eligible = filterEntriesWithAllAddresses(enabledEntries);
     const shared = enabledEntries.flatMap((account) => {
       const entry = withCertificates.get(account.dn);
       if (!entry || eligible.includes(account)) return [];
-      const others = enabledEntries.filter((other) => other !== account).flatMap(entryAddresses);
+      const otherAddresses = enabledEntries.filter((other) => other !== account).flatMap(entryAddresses);
       return [
         {
           name:
-            entryAddresses(account).find((candidateAddress) => !others.includes(candidateAddress)) ?? address,
+            entryAddresses(account).find((candidateAddress) => !otherAddresses.includes(candidateAddress)) ??
+            address,
           entry,
         },
       ];
@@ -146,7 +154,7 @@ function entriesByUser(sources: CertificateSources): Map<string, UserEntries> {
  * Entries that share a primary address, such as a team's, are one user in the list. Only an entry with all of their
  * addresses counts, so that none gets mail for an address that it lacks.
  */
-function withAllAddresses(entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
+function filterEntriesWithAllAddresses(entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
   if (entries.length < 2) return entries;
   const { size } = new Set(entries.flatMap(entryAddresses));
   return entries.filter((entry) => new Set(entryAddresses(entry)).size === size);
@@ -195,7 +203,7 @@ const isGatewayCertificate = (models: Models, facts: CertificateDetails): boolea
   findOwnKey(models, facts) !== null ||
   models.certificates.listByKey(facts.publicKeySha256).some((stored) => stored.facts.keyId !== null);
 
-function rejectionReason(
+function findSkipReason(
   { models, lists, atMs }: CertificateSources,
   address: string,
   { facts, parsed }: FoundCertificate,
@@ -207,7 +215,7 @@ function rejectionReason(
   if (isDistrustedOrRevoked(models.certificates.get(facts.sha256))) return 'distrusted';
   if (parsed === null) return null;
   if (parsed.publicKey === null || keyStrength(parsed.publicKey).strength !== 'fine') return 'weak-key';
-  const issuers = knownIssuerChain(models, parsed);
+  const issuers = getKnownIssuerChain(models, parsed);
   if (issuers.some(({ sha256 }) => isDistrustedOrRevoked(models.certificates.get(sha256))))
     return 'distrusted';
   const owners = models.certificates.listAddressesByKey(facts.publicKeySha256);

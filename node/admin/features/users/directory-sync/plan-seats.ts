@@ -1,6 +1,6 @@
 /**
  * Determines which users gain or lose a seat through a directory, and whose address changes. Pure. A seat lets a user
- * sign and decrypt with the gateway. `strangers` counts users outside our mail domains.
+ * sign and decrypt with the gateway.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
@@ -10,7 +10,7 @@ import type { EnrolledUser } from '#projections/users.ts';
 import { type Account, type EntriesByName, findUserEntries, isDisabled, toAccount } from './accounts.ts';
 
 export type SeatChange =
-  | { readonly kind: 'give' | 'link'; readonly address: string; readonly account: Account }
+  | { readonly kind: 'grant' | 'link'; readonly address: string; readonly account: Account }
   | {
       readonly kind: 'rename';
       readonly address: string;
@@ -27,8 +27,9 @@ export interface SeatsPlan {
   readonly sizeBefore: number;
   readonly size: number;
   /** Users whose seat is managed by operators. */
-  readonly operators: readonly string[];
-  readonly strangers: number;
+  readonly manuallyManaged: readonly string[];
+  /** Number of users outside our mail domains. */
+  readonly externalCount: number;
 }
 
 interface EligibleUser {
@@ -43,7 +44,7 @@ export interface SeatSources {
   readonly accounts: EntriesByName;
   readonly atMs: number;
   /** The IDs of disabled accounts that may be shared mailboxes. They neither gain nor lose a seat. */
-  readonly undecided?: ReadonlySet<string> | undefined;
+  readonly possibleSharedMailboxes?: ReadonlySet<string> | undefined;
   /** Whether an entry of `users` is in a seat group. */
   readonly isInSeatGroup: (key: string) => boolean;
 }
@@ -52,17 +53,18 @@ export function planSeats(sources: SeatSources): SeatsPlan {
   const { models, settings } = sources;
   const directory = directoryKey(settings.name);
   const seatsByAccount = new Map<string, EnrolledUser>();
-  for (const user of models.users.people())
+  for (const user of models.users.listEnrolledUsers())
     if (user.link?.directory === directory) seatsByAccount.set(user.link.id, user);
-  const keepsSeat = (id: string): boolean => sources.undecided?.has(id) === true && seatsByAccount.has(id);
-  const { eligible, strangers: externalCount } = findEligibleUsers(sources, keepsSeat);
+  const keepsSeat = (id: string): boolean =>
+    sources.possibleSharedMailboxes?.has(id) === true && seatsByAccount.has(id);
+  const { eligible, externalCount } = findEligibleUsers(sources, keepsSeat);
   const addresses = new Set([...eligible.values()].map(({ address }) => addressKey(address)));
   const changes: SeatChange[] = [];
-  const operators: string[] = [];
+  const manuallyManaged: string[] = [];
   let size = 0;
   for (const [id, candidate] of eligible) {
     const change = planSeatChange(sources, candidate, seatsByAccount.get(id));
-    if (change === 'operators') operators.push(candidate.address);
+    if (change === 'managed-elsewhere') manuallyManaged.push(candidate.address);
     else {
       size += 1;
       if (change) changes.push(change);
@@ -72,7 +74,7 @@ export function planSeats(sources: SeatSources): SeatsPlan {
     // An account that was deleted and recreated has a new ID.
     if (!eligible.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
   }
-  return { changes, sizeBefore: seatsByAccount.size, size, operators, strangers: externalCount };
+  return { changes, sizeBefore: seatsByAccount.size, size, manuallyManaged, externalCount };
 }
 
 function findEligibleUsers(
@@ -80,7 +82,7 @@ function findEligibleUsers(
   keepsSeat: (id: string) => boolean,
 ): {
   eligible: ReadonlyMap<string, EligibleUser>;
-  strangers: number;
+  externalCount: number;
 } {
   const byAddress = new Map<string, EligibleUser & { readonly isPrimary: boolean }>();
   let externalCount = 0;
@@ -107,7 +109,7 @@ function findEligibleUsers(
   }
   return {
     eligible: new Map([...byAddress.values()].map((candidate) => [candidate.account.id, candidate])),
-    strangers: externalCount,
+    externalCount,
   };
 }
 
@@ -116,24 +118,24 @@ function planSeatChange(
   sources: SeatSources,
   eligible: EligibleUser,
   currentSeat: EnrolledUser | undefined,
-): SeatChange | null | 'operators' {
+): SeatChange | null | 'managed-elsewhere' {
   const { models, settings } = sources;
   const { address, account } = eligible;
   if (currentSeat && addressKey(currentSeat.address) !== addressKey(address)) {
-    const isManagedElsewhere = planSeatChange(sources, eligible, undefined) === 'operators';
+    const isManagedElsewhere = planSeatChange(sources, eligible, undefined) === 'managed-elsewhere';
     return { kind: 'rename', address, before: currentSeat.address, account, isManagedElsewhere };
   }
   const state = models.users.getState(addressKey(address));
-  if (state.status === 'removed' && !state.retired) return 'operators';
-  if (state.status !== 'enrolled') return { kind: 'give', address, account };
+  if (state.status === 'removed' && !state.retired) return 'managed-elsewhere';
+  if (state.status !== 'enrolled') return { kind: 'grant', address, account };
   if (currentSeat) return hasSameName(currentSeat, account) ? null : { kind: 'link', address, account };
   const { link } = state;
   const isManuallyEnrolled = link === undefined && models.users.findEnrolled(addressKey(address))?.byOperator;
-  if (link === null || (isManuallyEnrolled && !settings.seats?.takesOver)) return 'operators';
+  if (link === null || (isManuallyEnrolled && !settings.seats?.takesOver)) return 'managed-elsewhere';
   // Another directory manages this user for as long as that directory exists.
-  const isElsewhere = link && link.directory !== directoryKey(settings.name);
-  return isElsewhere && models.directories.find(link.directory)
-    ? 'operators'
+  const isLinkedElsewhere = link && link.directory !== directoryKey(settings.name);
+  return isLinkedElsewhere && models.directories.find(link.directory)
+    ? 'managed-elsewhere'
     : { kind: 'link', address, account };
 }
 

@@ -19,11 +19,11 @@ import { sample } from '#node/admin/features/users/directory/directory-types.ts'
 import { entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
-import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
+import { toPublishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type EntriesByName, entriesByName, findUserEntries, toAccount, withIds } from './accounts.ts';
+import { type EntriesByName, entriesByName, findUserEntries, toAccount, withAccountIds } from './accounts.ts';
 import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
 import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
 import { planSeats, type SeatsPlan } from './plan-seats.ts';
@@ -32,7 +32,7 @@ import type { DirectoryContents } from './read-entries.ts';
 
 interface LostGroupsInput {
   /** Seat groups that have no members after the sync. */
-  readonly empty: readonly string[];
+  readonly emptyGroups: readonly string[];
   readonly groupEntries: readonly DirectoryEntry[];
   /** The keys of the users before the sync; `before` gives each one's groups. */
   readonly users: readonly string[];
@@ -45,17 +45,17 @@ interface LostGroupsInput {
  * Seat groups that can no longer be found. These halt the sync however small they are, because the group was probably
  * renamed or moved. Pure.
  */
-function lostGroups({
-  empty,
+function checkLostGroups({
+  emptyGroups,
   groupEntries,
   users,
   before,
   lostViaGroupsFile,
 }: LostGroupsInput): HaltReason[] {
-  return empty.map(entryKey).flatMap((name): HaltReason[] => {
-    const named = groupEntries.filter(({ dn }) => entryKey(commonName(dn)) === name);
+  return emptyGroups.map(entryKey).flatMap((name): HaltReason[] => {
+    const matchingGroups = groupEntries.filter(({ dn }) => entryKey(commonName(dn)) === name);
     // The group exists and its last member has left. A group with unknown members may merely share the name.
-    if (named.length > 0 && named.every(hasNoMember)) return [];
+    if (matchingGroups.length > 0 && matchingGroups.every(hasNoMember)) return [];
     const memberCount = users.filter((key) => before(key).has(name)).length || lostViaGroupsFile;
     return memberCount === 0 ? [] : [{ what: 'group', name, before: memberCount, after: 0 }];
   });
@@ -69,7 +69,7 @@ const hasNoMember = ({
 const TOLERATED_LOSS = 2; // Two users may leave a small company or group on the same day.
 
 export interface SyncPlan {
-  readonly people: PlannedImport;
+  readonly users: PlannedImport;
   readonly groups: PlannedImport | null;
   readonly seats: SeatsPlan | null;
   readonly certificates: ClientCertificatesPlan;
@@ -115,7 +115,7 @@ export function planSync(
       users: users.after,
       accounts,
       atMs,
-      undecided: contents.undecided,
+      possibleSharedMailboxes: contents.possibleSharedMailboxes,
       isInSeatGroup: (key) => hasSeat(after(key)),
     });
   const certificates = planClientCertificates({
@@ -129,9 +129,9 @@ export function planSync(
   });
   const publishing = planPublishing(models, settings, contents, atMs);
   const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], users.after, after);
-  const shrunk = shrunkGroups(models, settings, users.before, before, after);
-  const lost = lostGroups({
-    empty: emptyGroups,
+  const shrunk = checkShrunkGroups(models, settings, users.before, before, after);
+  const lost = checkLostGroups({
+    emptyGroups,
     groupEntries: contents.groups,
     users: [...users.before.keys()],
     before,
@@ -141,16 +141,16 @@ export function planSync(
     ).length,
   });
   const halts = [
-    ...lostUsers(settings, users),
+    ...checkLostUsers(settings, users),
     ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((halt) => halt.name === name))].map((halt) => {
       const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
       return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
-    ...(isStarted && groups && contents.sameNames
-      ? ambiguousGroups(models, settings, groups, contents.sameNames)
+    ...(isStarted && groups && contents.duplicateNames
+      ? checkAmbiguousGroups(models, settings, groups, contents.duplicateNames)
       : []),
-    ...(seats ? lostSeats(settings, seats) : []),
-    ...lostCertificates(settings, certificates),
+    ...(seats ? checkLostSeats(settings, seats) : []),
+    ...checkLostCertificates(settings, certificates),
     ...[...new Set([users, groups].flatMap((planned) => planned?.preview.idleRules ?? []))].map(
       (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
     ),
@@ -164,11 +164,11 @@ export function planSync(
     people: users.preview,
     groups: groups?.preview ?? null,
     certificates:
-      settings.readsCertificates || certificates.sizeBefore > 0 ? certificatesPreview(certificates) : null,
-    published: publishing && publishingPreview(publishing, []),
-    seats: seats && { ...seatsPreview(seats), emptyGroups },
+      settings.readsCertificates || certificates.sizeBefore > 0 ? toCertificatesPreview(certificates) : null,
+    published: publishing && toPublishingPreview(publishing, []),
+    seats: seats && { ...toSeatsPreview(seats), emptyGroups },
   };
-  return { people: users, groups, seats, certificates, publishing, preview };
+  return { users, groups, seats, certificates, publishing, preview };
 }
 
 function planUsers(
@@ -180,7 +180,7 @@ function planUsers(
   const { directory } = models;
   const columns = [...settings.columns, ...Object.keys(directory.names().attributes)];
   const parsed = readRows(entriesToTable(contents.users, 'people', columns, directory), columns, directory);
-  const entriesWithIds = parsed.entries.map((user) => withIds(user, accounts));
+  const entriesWithIds = parsed.entries.map((user) => withAccountIds(user, accounts));
   const entries = withGroupsOfFormerAddresses(models, settings, entriesWithIds, accounts);
   return planList(
     models,
@@ -223,7 +223,7 @@ const exceedsLossLimit = (lost: number, size: number, { vanishPercentMax }: Dire
   lost > (vanishPercentMax === 0 ? 0 : Math.max(TOLERATED_LOSS, (size * vanishPercentMax) / 100));
 
 /** Halts if many users disappear or lose an attribute, which suggests that the bind user has lost read access. */
-function lostUsers(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
+function checkLostUsers(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
   const lostAttributes = change.changed.filter(({ name, attributes }) =>
     Object.keys(before.get(entryKey(name))?.attributes ?? {}).some(
       (attribute) => !Object.hasOwn(attributes, attribute),
@@ -249,38 +249,41 @@ function createGroupUsageCheck(
  * Halts if a name in use gains members, and is new to this directory or belongs to several of its groups. Rules know a
  * group only by its name, and any user may be able to create a group with that name.
  */
-function ambiguousGroups(
+function checkAmbiguousGroups(
   models: ReadModels,
   settings: DirectorySettings,
   { before, after }: PlannedImport,
-  sameNames: ReadonlySet<string>,
+  duplicateNames: ReadonlySet<string>,
 ): HaltReason[] {
   const sizes = new Map<string, { before: number; after: number }>();
-  const sizeOf = (group: string) => memoised(sizes, group, () => ({ before: 0, after: 0 }));
-  for (const { groups } of before.values()) for (const group of groups) sizeOf(entryKey(group)).before += 1;
+  const getSizes = (group: string) => memoised(sizes, group, () => ({ before: 0, after: 0 }));
+  for (const { groups } of before.values()) for (const group of groups) getSizes(entryKey(group)).before += 1;
   const names = new Map<string, string>();
   for (const [key, { groups }] of after) {
     const previousGroups = before.get(key)?.groups.map(entryKey) ?? [];
     for (const group of groups) {
       const groupKey = entryKey(group);
-      sizeOf(groupKey).after += 1;
-      if (!previousGroups.includes(groupKey) && (sizeOf(groupKey).before === 0 || sameNames.has(groupKey)))
+      getSizes(groupKey).after += 1;
+      if (
+        !previousGroups.includes(groupKey) &&
+        (getSizes(groupKey).before === 0 || duplicateNames.has(groupKey))
+      )
         names.set(groupKey, group);
     }
   }
   // Another list may have a group of this name, nested in one that is in use.
-  const others = models.directory
+  const otherLists = models.directory
     .lists()
     .filter(({ name }) => entryKey(name) !== entryKey(settings.groupsList));
-  const getParents = (key: string) => others.flatMap(({ entries }) => entries.get(key)?.groups ?? []);
+  const getParents = (key: string) => otherLists.flatMap(({ entries }) => entries.get(key)?.groups ?? []);
   const isInUse = createGroupUsageCheck(models, settings);
   return [...names]
     .filter(([, name]) => withAncestorGroups([name], getParents).map(entryKey).some(isInUse))
-    .map(([key, name]) => ({ what: 'namesake', name, ...sizeOf(key) }));
+    .map(([key, name]) => ({ what: 'namesake', name, ...getSizes(key) }));
 }
 
 /** Halts if a group loses many members. Only groups that rules use or that grant seats are checked. */
-function shrunkGroups(
+function checkShrunkGroups(
   models: ReadModels,
   settings: DirectorySettings,
   users: Entries,
@@ -305,48 +308,51 @@ function shrunkGroups(
   });
 }
 
-function lostSeats(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
+function checkLostSeats(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
   const retired = changes.filter(({ kind }) => kind === 'retire').length;
   if (!exceedsLossLimit(retired, sizeBefore, settings)) return [];
   return [{ what: 'seats', name: settings.name, before: sizeBefore, after: sizeBefore - retired }];
 }
 
 /** Halts if many users lose their certificates, since their mail might then be delivered unencrypted. */
-function lostCertificates(
+function checkLostCertificates(
   settings: DirectorySettings,
-  { vanished, sizeBefore }: ClientCertificatesPlan,
+  { lostCount, sizeBefore }: ClientCertificatesPlan,
 ): HaltReason[] {
-  if (!exceedsLossLimit(vanished, sizeBefore, settings)) return [];
-  return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - vanished }];
+  if (!exceedsLossLimit(lostCount, sizeBefore, settings)) return [];
+  return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - lostCount }];
 }
 
-function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
-  const addresses = (kind: 'give' | 'retire'): string[] =>
+function toSeatsPreview({
+  changes,
+  size,
+  manuallyManaged,
+  externalCount,
+}: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
+  const addresses = (kind: 'grant' | 'retire'): string[] =>
     changes.flatMap((change) => (change.kind === kind ? [change.address] : []));
   return {
     size,
-    given: sample(addresses('give')),
+    given: sample(addresses('grant')),
     retired: sample(addresses('retire')),
     renamed: sample(
       changes.flatMap((change) =>
         change.kind === 'rename' ? [{ from: change.before, to: change.address }] : [],
       ),
     ),
-    operators: sample(operators),
-    strangers,
+    operators: sample(manuallyManaged),
+    strangers: externalCount,
   };
 }
 
-function certificatesPreview(plan: ClientCertificatesPlan): ClientCertificatesPreview {
+function toCertificatesPreview(plan: ClientCertificatesPlan): ClientCertificatesPreview {
   const { size, changes, passedOver } = plan;
-  const addresses = (hasCertificates: boolean): string[] =>
-    changes.flatMap(({ address, certificates }) =>
-      certificates.length > 0 === hasCertificates ? [address] : [],
-    );
+  const updated = changes.filter(({ certificates }) => certificates.length > 0);
+  const removed = changes.filter(({ certificates }) => certificates.length === 0);
   return {
     size,
-    taken: sample(addresses(true)),
-    gone: sample(addresses(false)),
+    taken: sample(updated.map(({ address }) => address)),
+    gone: sample(removed.map(({ address }) => address)),
     passedOver: sample(passedOver),
   };
 }
@@ -406,12 +412,12 @@ function createMembershipLookup(
   return (key) => {
     const user = users.get(key);
     // As in rules, a file may name the user by an address that is no longer the primary one.
-    const others = (user?.also ?? [])
+    const aliasKeys = (user?.also ?? [])
       .map(entryKey)
       .filter((alias) => alias.includes('@') && groups.has(alias) && lists.findPrimaryAddress(alias) === key);
     const directGroups = [
       ...(user?.groups ?? []),
-      ...[key, ...others].flatMap((member) => groups.get(member)?.groups ?? []),
+      ...[key, ...aliasKeys].flatMap((member) => groups.get(member)?.groups ?? []),
     ];
     return new Set(directGroups.flatMap(getAncestors));
   };

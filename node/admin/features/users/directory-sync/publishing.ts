@@ -5,7 +5,10 @@ import {
   type CertificatesPlan,
   planCertificates,
 } from '#node/admin/features/users/directory/plan-certificates.ts';
-import { publishingPreview, writePlanned } from '#node/admin/features/users/directory/write-certificates.ts';
+import {
+  toPublishingPreview,
+  writeCertificatesPlan,
+} from '#node/admin/features/users/directory/write-certificates.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -55,19 +58,19 @@ export async function publishCertificates(
   const { settings, server } = plan;
   try {
     const request = buildServerRequest(server, settings, await resolveBindUser(deps, settings));
-    return await writePlanned(deps, request, plan, metaForStep(actor, 'published'));
+    return await writeCertificatesPlan(deps, request, plan, metaForStep(actor, 'published'));
   } catch (error) {
-    return publishingPreview(plan, [(error as Error).message]);
+    return toPublishingPreview(plan, [(error as Error).message]);
   }
 }
 
 /** The condition of a directory after a sync that was not halted. */
 export function conditionAfterSync({ published, groups }: SyncPreview): DirectoryCondition {
-  const [first] = published?.refused.first ?? [];
+  const [firstRejection] = published?.refused.first ?? [];
   const problemCount = groups?.problems.count ?? 0;
   return {
     kind: 'well',
-    ...(first !== undefined && { unwritten: first.slice(0, 500) }),
+    ...(firstRejection !== undefined && { unwritten: firstRejection.slice(0, 500) }),
     ...(problemCount > 0 && { doubts: problemCount }),
   };
 }

@@ -29,19 +29,19 @@ const attributeTexts = ({ attributes }: DirectoryEntry, ...names: readonly strin
 const toValues = (texts: readonly string[]): Uint8Array[] => texts.map((text) => Buffer.from(text));
 
 /**
- * Combines the groups below the users' base DN with the others in `domain`. Pure.
+ * Combines the groups below the users' base DN with the others in the domain. Pure.
  *
  * Lists identify a group by name, and another branch may also have a `Board`. The parents of such a group get its
  * members instead of its name; otherwise our own board would appear to be in them.
  */
 function withExternalGroups(
   groupsInBase: readonly DirectoryEntry[],
-  domain: readonly DirectoryEntry[],
+  domainGroups: readonly DirectoryEntry[],
   users: readonly DirectoryEntry[],
 ): readonly DirectoryEntry[] {
-  if (groupsInBase.length === 0) return domain;
+  if (groupsInBase.length === 0) return domainGroups;
   const dnsInBase = new Set(groupsInBase.map(({ dn }) => dnKey(dn)));
-  const groupsOutsideBase = domain.filter(({ dn }) => !dnsInBase.has(dnKey(dn)));
+  const groupsOutsideBase = domainGroups.filter(({ dn }) => !dnsInBase.has(dnKey(dn)));
   const groups = [...groupsInBase, ...groupsOutsideBase];
   const byName = Map.groupBy(groups, groupNameKey);
   const sameNameGroups = new Map(
@@ -62,15 +62,15 @@ function withExternalGroups(
   const readDns = new Set(groups.map(({ dn }) => dnKey(dn)));
   return groups.map((group) => {
     const { dn } = group;
-    const parts = new Set([group]);
-    for (const part of parts)
-      for (const sameNameGroup of listMembers(part).flatMap(
+    const includedGroups = new Set([group]);
+    for (const includedGroup of includedGroups)
+      for (const sameNameGroup of listMembers(includedGroup).flatMap(
         (member) => sameNameGroups.get(dnKey(member)) ?? [],
       ))
-        parts.add(sameNameGroup);
-    if (parts.size === 1 && !sameNameGroups.has(dnKey(dn))) return group;
+        includedGroups.add(sameNameGroup);
+    if (includedGroups.size === 1 && !sameNameGroups.has(dnKey(dn))) return group;
     const members = new Set(
-      [...parts].flatMap(listMembers).filter((member) => !sameNameGroups.has(dnKey(member))),
+      [...includedGroups].flatMap(listMembers).filter((member) => !sameNameGroups.has(dnKey(member))),
     );
     // Keep a parent group that was not read, since it has no member list through which it could be reached.
     const parents = attributeTexts(group, 'memberof').filter(
@@ -81,7 +81,7 @@ function withExternalGroups(
       member: toValues([...members]),
       uniquemember: [],
       memberof: toValues(parents),
-      memberuid: [...parts].flatMap((part) => part.attributes.memberuid ?? []),
+      memberuid: [...includedGroups].flatMap((includedGroup) => includedGroup.attributes.memberuid ?? []),
     };
     return { dn, attributes };
   });
@@ -103,9 +103,9 @@ export interface DirectoryContents {
   readonly notAsked: readonly string[];
   readonly warnings: readonly SyncWarning[];
   /** The IDs of disabled accounts that may be shared mailboxes. */
-  readonly undecided?: ReadonlySet<string>;
+  readonly possibleSharedMailboxes?: ReadonlySet<string>;
   /** The `entryKey` of each name that several groups have. Set only if users may create groups themselves. */
-  readonly sameNames?: ReadonlySet<string>;
+  readonly duplicateNames?: ReadonlySet<string>;
 }
 
 const toWarnings = (kind: SyncWarning['kind'], names: readonly string[]): SyncWarning[] =>
@@ -147,9 +147,9 @@ async function readFromCloud(
   }
   if (contents.users.every(({ state }) => state === 'external'))
     return { kind: 'failed', detail: 'no users match' };
-  const { people: users, groups, sameNames } = toDirectoryEntries(contents);
+  const { people: users, groups, duplicateNames } = toDirectoryEntries(contents);
   const { hiddenGroups, unknownMailboxes } = contents;
-  const unknown = unknownMailboxes.map(({ addresses }) => addresses[0]!);
+  const unknownAddresses = unknownMailboxes.map(({ addresses }) => addresses[0]!);
   return {
     kind: 'ok',
     server: cloudLabel(cloud),
@@ -159,11 +159,11 @@ async function readFromCloud(
     notAsked: [],
     warnings: [
       ...toWarnings('hidden-groups', hiddenGroups),
-      ...toWarnings('same-name', sameNames),
-      ...toWarnings('unknown-mailboxes', unknown),
+      ...toWarnings('same-name', duplicateNames),
+      ...toWarnings('unknown-mailboxes', unknownAddresses),
     ],
-    sameNames: new Set(sameNames.map((name) => entryKey(toSingleLine(name)))),
-    undecided: new Set(unknownMailboxes.map(({ id }) => id)),
+    duplicateNames: new Set(duplicateNames.map((name) => entryKey(toSingleLine(name)))),
+    possibleSharedMailboxes: new Set(unknownMailboxes.map(({ id }) => id)),
   };
 }
 
@@ -182,13 +182,14 @@ async function readFromLdap(
   if (users.entries.length === 0) return { kind: 'failed', detail: 'no entries match' };
   const groups = await searchGroups(ports, request, groupsFilter, users.entries);
   if (groups.kind !== 'ok') return groups;
-  const complete =
+  const expandedGroups =
     groupsFilter === ''
       ? groups
       : await withNestedMembers(groups.entries, users.entries, (filter) =>
           searchGroups(ports, request, filter, users.entries),
         );
-  if (complete.kind !== 'ok') return complete;
+  if (expandedGroups.kind !== 'ok') return expandedGroups;
+  // The replacement wraps a filter in parentheses if it has none.
   const dynamicFilter = `(&${groupsFilter.replace(/^(?!\().+/, '($&)')}${DYNAMIC_GROUPS})`;
   const dynamic = await searchGroups(ports, request, dynamicFilter, []);
   if (dynamic.kind !== 'ok') return dynamic;
@@ -201,12 +202,12 @@ async function readFromLdap(
       ? await searchCertificates(ports.fetch, { ...request, filter: peopleFilter }, ACCOUNT_ATTRIBUTES)
       : ({ kind: 'ok', entries: [] } as const);
   if (certificates.kind !== 'ok') return certificates;
-  const notAsked = [...new Set([...(users.notAsked ?? []), ...(groups.notAsked ?? [])])];
+  const notAsked = [...new Set([...(users.skippedReferrals ?? []), ...(groups.skippedReferrals ?? [])])];
   return {
     kind: 'ok',
     server: request.server,
     users: users.entries,
-    groups: complete.entries,
+    groups: expandedGroups.entries,
     certificates: certificates.entries,
     notAsked,
     warnings: [
@@ -214,7 +215,7 @@ async function readFromLdap(
         'dynamic-groups',
         unexpanded.map(({ dn }) => commonName(dn)),
       ),
-      ...toWarnings('other-domains', groupsWithMembersElsewhere(complete.entries, users.entries)),
+      ...toWarnings('other-domains', groupsWithMembersElsewhere(expandedGroups.entries, users.entries)),
     ],
   };
 }
@@ -257,7 +258,7 @@ export async function searchGroups(
       0,
       request.entriesMax,
     ),
-    notAsked: [...(groupsInBase.notAsked ?? []), ...(domainGroups.notAsked ?? [])],
+    skippedReferrals: [...(groupsInBase.skippedReferrals ?? []), ...(domainGroups.skippedReferrals ?? [])],
   };
 }
 

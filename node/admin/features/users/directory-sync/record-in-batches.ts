@@ -22,9 +22,9 @@ export async function recordInBatches<T>(
   meta: CommandMeta,
   buildDrafts: DraftBuilder<T>,
 ): Promise<void> {
-  for (let from = 0; from < changes.length; ) {
-    const requestId = `${meta.requestId}|${from}`;
-    from += await recordBatch(deps, buildDrafts, changes, from, { ...meta, requestId });
+  for (let offset = 0; offset < changes.length; ) {
+    const requestId = `${meta.requestId}|${offset}`;
+    offset += await recordBatch(deps, buildDrafts, changes, offset, { ...meta, requestId });
   }
   await awaitReadModels(deps);
 }
@@ -34,7 +34,7 @@ async function recordBatch<T>(
   deps: BatchDeps,
   buildDrafts: DraftBuilder<T>,
   changes: readonly T[],
-  from: number,
+  offset: number,
   meta: CommandMeta,
 ): Promise<number> {
   for (let attempt = 1; ; attempt++) {
@@ -43,8 +43,8 @@ async function recordBatch<T>(
     const drafts: NewEvent[] = [];
     const touched = new Set<string>();
     let count = 0;
-    for (; from + count < changes.length; count++) {
-      const changeDrafts = buildDrafts(changes[from + count]!, meta, drafts.length);
+    for (; offset + count < changes.length; count++) {
+      const changeDrafts = buildDrafts(changes[offset + count]!, meta, drafts.length);
       if (count > 0 && drafts.length + changeDrafts.length > BATCH_EVENTS_MAX) break;
       if (changeDrafts.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
       for (const { stream } of changeDrafts) touched.add(stream);

@@ -6,7 +6,7 @@ import type { Decider, Instant } from '#domain/kernel/decider.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
-import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { listOwnOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SeatChange } from './plan-seats.ts';
@@ -27,10 +27,10 @@ export const recordSeats = (
 
 /** Orders the changes so that an address is released before someone else takes it. */
 function sortByDependency(changes: readonly SeatChange[]): SeatChange[] {
-  const leaving = new Map<string, SeatChange>();
+  const changeByReleasedAddress = new Map<string, SeatChange>();
   for (const change of changes) {
-    if (change.kind === 'rename') leaving.set(addressKey(change.before), change);
-    if (change.kind === 'retire') leaving.set(addressKey(change.address), change);
+    if (change.kind === 'rename') changeByReleasedAddress.set(addressKey(change.before), change);
+    if (change.kind === 'retire') changeByReleasedAddress.set(addressKey(change.address), change);
   }
   const sorted = new Set<SeatChange>();
   for (const change of changes) {
@@ -39,7 +39,7 @@ function sortByDependency(changes: readonly SeatChange[]): SeatChange[] {
     // If two users swap addresses, the chain is a cycle.
     while (next && !sorted.has(next) && !chain.has(next)) {
       chain.add(next);
-      next = next.kind === 'retire' ? undefined : leaving.get(addressKey(next.address));
+      next = next.kind === 'retire' ? undefined : changeByReleasedAddress.get(addressKey(next.address));
     }
     for (const step of [...chain].reverse()) sorted.add(step);
   }
@@ -100,8 +100,15 @@ function buildDrafts(
     if (linkedAccountId(change.before) === id)
       decideForUser(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
     const target = addressKey(address);
-    const assigned = listInheritedKeys(models, change.before).map((key) => assignKeyCommand(target, key, at));
-    decide(keyAssignmentDecider, keyAssignmentStream(target), models.keyAssignments.get(target), ...assigned);
+    const assignCommands = listInheritedKeys(models, change.before).map((key) =>
+      assignKeyCommand(target, key, at),
+    );
+    decide(
+      keyAssignmentDecider,
+      keyAssignmentStream(target),
+      models.keyAssignments.get(target),
+      ...assignCommands,
+    );
   }
   return drafts;
 }
@@ -114,7 +121,7 @@ function listInheritedKeys(models: ReadModels, address: string): string[] {
   const certificates = listCertifiedKeys(models, address).map(({ certificate }) => certificate.facts);
   return [
     ...certificates.filter(({ usages }) => usages.includes('encrypt')).map(({ sha256 }) => `smime/${sha256}`),
-    ...ownOpenPgpKeys(models, address).map(({ fingerprint }) => `openpgp/${fingerprint}`),
+    ...listOwnOpenPgpKeys(models, address).map(({ fingerprint }) => `openpgp/${fingerprint}`),
     ...models.keyAssignments.listAssignedKeys(address, false).map(({ key }) => key),
   ];
 }

@@ -7,7 +7,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
 import { describeDirectoryFailure } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { computeRetryTime } from '#node/platform/fetch/retry-after.ts';
 import { conditionAfterSync, type PublishingDeps } from './publishing.ts';
 import type { ReadScheduler } from './synchronise.ts';
 import { recordCondition, type SyncResult, synchronise } from './synchronise.ts';
@@ -15,7 +15,7 @@ import { recordCondition, type SyncResult, synchronise } from './synchronise.ts'
 const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.
 
 export interface SyncJobDeps extends PublishingDeps {
-  readonly readings: ReadScheduler;
+  readonly readScheduler: ReadScheduler;
   /** Whether this gateway is the one that runs the job. */
   readonly isLeader: () => Promise<boolean>;
 }
@@ -30,7 +30,7 @@ interface Schedule {
 
 /** Synchronises the directories that are due. */
 export function createDirectorySyncJob(deps: SyncJobDeps): () => Promise<void> {
-  const { models, ledger, readings, nowMs, log } = deps;
+  const { models, ledger, readScheduler, nowMs, log } = deps;
   const schedules = new Map<string, Schedule>();
 
   async function syncDirectory({ settings }: Directory, previous: Schedule): Promise<Schedule> {
@@ -44,23 +44,23 @@ export function createDirectorySyncJob(deps: SyncJobDeps): () => Promise<void> {
     const report = (condition: DirectoryCondition): Promise<void> =>
       recordCondition(deps, name, condition, actor);
     // Any error counts as unreachable, because users and lists go stale whatever the cause.
-    const result = await readings
+    const result = await readScheduler
       .enqueue(() => synchronise(deps, name, false, actor))
       .catch((error: Error): SyncResult => {
-        return { kind: 'silent', failure: { kind: 'failed', detail: error.message } };
+        return { kind: 'unreachable', failure: { kind: 'failed', detail: error.message } };
       });
     const intervalMs = everyMinutes * MINUTE_MS;
-    if (result.kind === 'silent') {
+    if (result.kind === 'unreachable') {
       const failures = previous.failures + 1;
       const reason = describeDirectoryFailure(result.failure).message.slice(0, 500);
       log.warn({ directory: name, why: reason }, 'directory is not responding');
       if (failures >= FAILURES_BEFORE_REPORT)
         await report({ kind: 'silent', since: previous.lastSuccessMs, why: reason });
       const pauseMs = Math.min(intervalMs, MINUTE_MS * 2 ** (failures - 1));
-      const dueMs = Math.max(nowMs() + pauseMs, retryTime(nowMs(), result.failure.retryAtMs));
+      const dueMs = Math.max(nowMs() + pauseMs, computeRetryTime(nowMs(), result.failure.retryAtMs));
       return { ...previous, failures, dueMs };
     }
-    readings.recordRead(name, actor.atMs);
+    readScheduler.recordRead(name, actor.atMs);
     await report(
       result.kind === 'done'
         ? conditionAfterSync(result.preview)

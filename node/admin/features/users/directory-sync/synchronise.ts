@@ -47,7 +47,7 @@ import { recordSeats } from './record-seats.ts';
 
 export type SyncResult =
   | { readonly kind: 'done' | 'halted'; readonly preview: SyncPreview }
-  | { readonly kind: 'silent'; readonly failure: FetchFailure };
+  | { readonly kind: 'unreachable'; readonly failure: FetchFailure };
 
 export async function loadSyncPlan(
   deps: PublishingDeps,
@@ -70,20 +70,22 @@ export async function synchronise(
   actor: Actor,
 ): Promise<SyncResult> {
   const plan = await loadSyncPlan(deps, name);
-  if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
-  const { preview, people: users, groups, seats, certificates, publishing } = plan;
+  if ('failure' in plan) return { kind: 'unreachable', failure: plan.failure };
+  const { preview, users, groups, seats, certificates, publishing } = plan;
   if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
-  if (users.change.added.length > PART_ENTRIES) shrinkHeap(); // Frees the directory's entries before the lists grow.
+  if (users.change.added.length > ENTRIES_PER_APPEND) shrinkHeap(); // Frees the directory's entries before the lists grow.
   if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name }, actor);
   const directory = directoryKey(name);
-  const listed = new Set(
+  const existingUsers = new Set(
     certificates.changes.map(({ address }) => address).filter((address) => users.before.has(address)),
   );
-  const recordHolders = (areListed: boolean): Promise<void> => {
-    const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
-    const meta = metaForStep(actor, areListed ? 'listed' : 'new');
-    const unknown = areListed ? [] : certificates.unknown;
-    return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
+  const recordHolders = (isExistingUser: boolean): Promise<void> => {
+    const changes = certificates.changes.filter(
+      ({ address }) => existingUsers.has(address) === isExistingUser,
+    );
+    const meta = metaForStep(actor, isExistingUser ? 'listed' : 'new');
+    const newCertificates = isExistingUser ? [] : certificates.newCertificates;
+    return recordClientCertificates(deps, directory, { newCertificates, changes }, meta).catch(throwRefusal);
   };
   // Record certificates at a new primary address before the list points there, so that no message finds the user
   // without them.
@@ -95,7 +97,7 @@ export async function synchronise(
   return { kind: 'done', preview: { ...preview, published } };
 }
 
-const PART_ENTRIES = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.
+const ENTRIES_PER_APPEND = 10_000; // The event log accepts 7.5 MB per append, which allows 750 bytes per entry.
 
 /**
  * Imports in parts, since a directory cannot be split into several lists; removals go last. The list's stream is not
@@ -111,10 +113,14 @@ async function importList(
   const { list, kind, size } = preview;
   const stream = userListStream(list);
   const upserts = [...change.added, ...change.changed];
-  let state = deps.models.directory.list(list)?.state ?? userListDecider.zero;
+  let state = deps.models.directory.list(list)?.state ?? userListDecider.initialState;
   let { version } = plannedImport;
-  for (let from = 0; from < upserts.length || (from === 0 && change.gone.length > 0); from += PART_ENTRIES) {
-    const isLast = from + PART_ENTRIES >= upserts.length;
+  for (
+    let offset = 0;
+    offset < upserts.length || (offset === 0 && change.gone.length > 0);
+    offset += ENTRIES_PER_APPEND
+  ) {
+    const isLast = offset + ENTRIES_PER_APPEND >= upserts.length;
     const command = {
       type: 'ImportPeopleList' as const,
       list,
@@ -122,7 +128,7 @@ async function importList(
       version,
       size,
       directory,
-      set: upserts.slice(from, from + PART_ENTRIES),
+      set: upserts.slice(offset, offset + ENTRIES_PER_APPEND),
       gone: isLast ? change.gone : [],
       losing: change.losing.length,
       confirmed: true,
@@ -130,7 +136,7 @@ async function importList(
     };
     const decision = userListDecider.decide(command, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
-    const meta = metaForStep(actor, `${kind}|${from}`);
+    const meta = metaForStep(actor, `${kind}|${offset}`);
     const drafts = decision.events.map((event, index) =>
       toNewEvent(userListDecider, stream, event, meta, index),
     );
@@ -177,17 +183,17 @@ export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
 async function recordClientCertificates(
   deps: BatchDeps,
   directory: string,
-  { unknown, changes }: Pick<ClientCertificatesPlan, 'unknown' | 'changes'>,
+  { newCertificates, changes }: Pick<ClientCertificatesPlan, 'newCertificates' | 'changes'>,
   meta: CommandMeta,
 ): Promise<void> {
   const { certificates, directories } = deps.models;
   const at = meta.atMs;
   const stepMeta = (step: string): CommandMeta => metaForStep(meta, step);
-  await recordInBatches(deps, unknown, stepMeta('certificates'), (facts, changeMeta, firstIndex) => {
+  await recordInBatches(deps, newCertificates, stepMeta('certificates'), (facts, changeMeta, firstIndex) => {
     const keyKnownFor = certificates.listAddressesByKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(
       { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
-      certificates.get(facts.sha256) ?? certificateDecider.zero,
+      certificates.get(facts.sha256) ?? certificateDecider.initialState,
     );
     if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
     const stream = certificateStream(facts.sha256);

@@ -21,7 +21,7 @@ import {
 const SAMPLE_SIZE = 20;
 
 /** The numbers are LDAP result codes (RFC 4511, appendix A). */
-const FINDINGS: Readonly<Record<string, ServerFinding>> = {
+const FINDINGS_BY_CODE: Readonly<Record<string, ServerFinding>> = {
   ENOTFOUND: 'no-such-name',
   EAI_AGAIN: 'no-such-name',
   ECONNREFUSED: 'no-connection',
@@ -45,7 +45,7 @@ function classifyFailure(failure: FetchFailure): ServerFinding {
   if (kind === 'refused') return 'not-allowed';
   if (kind === 'timeout') return 'no-connection';
   if (isCertificateFailure(failure)) return 'certificate';
-  return FINDINGS[code] ?? 'other';
+  return FINDINGS_BY_CODE[code] ?? 'other';
 }
 
 export async function testServers(
@@ -102,18 +102,18 @@ async function testServer(
   };
   const bindResult = await checkBind(ports, request);
   if (bindResult.kind !== 'ok') return failure(classifyFailure(bindResult), bindResult.detail);
-  const limited = { ...request, entriesMax: SAMPLE_SIZE };
-  const usersRequest = { ...limited, what: 'people', filter: peopleFilter } as const;
+  const sampleRequest = { ...request, entriesMax: SAMPLE_SIZE };
+  const usersRequest = { ...sampleRequest, what: 'people', filter: peopleFilter } as const;
   const users = await searchServer(ports.fetch, usersRequest, STATE_ATTRIBUTES);
   // The bind has succeeded, so invalidDNSyntax (34) refers to the base DN.
   if (users.kind !== 'ok')
     return failure(users.code === '34' ? 'base' : classifyFailure(users), users.detail);
   if (users.entries.length === 0) return failure('nobody', '');
-  const groups = await searchGroups(ports, limited, groupsFilter, users.entries);
+  const groups = await searchGroups(ports, sampleRequest, groupsFilter, users.entries);
   if (groups.kind !== 'ok') return failure(classifyFailure(groups), groups.detail);
   // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
   // misses them.
-  const referralRequest = { ...limited, what: 'groups', filter: '(objectClass=referral)' } as const;
+  const referralRequest = { ...sampleRequest, what: 'groups', filter: '(objectClass=referral)' } as const;
   const referrals = await searchServer(ports.fetch, referralRequest);
   if (referrals.kind !== 'ok') return failure(classifyFailure(referrals), referrals.detail);
   return {
@@ -127,6 +127,6 @@ async function testServer(
       return { address, isDisabled: isDisabled(entry, ports.nowMs()) };
     }),
     groups: groups.entries.map(({ dn }) => commonName(dn)),
-    notAsked: referrals.notAsked ?? [],
+    notAsked: referrals.skippedReferrals ?? [],
   };
 }

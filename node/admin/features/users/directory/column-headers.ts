@@ -2,7 +2,11 @@
  * Recognises a list's columns by their headers: English, German, Dutch and French, and as Active Directory, Exchange,
  * Entra ID, Microsoft 365 and Google Workspace export them.
  */
-import { attributeName, headerAttribute, standardAttribute } from '#domain/users/attribute-names.ts';
+import {
+  attributeName,
+  findAttributeByHeading,
+  findStandardAttribute,
+} from '#domain/users/attribute-names.ts';
 
 /** What a column is read as. An operator can choose one for each column. */
 export const COLUMN_ROLES = [
@@ -95,7 +99,9 @@ export function detectColumnMeaning(title: string, isSelected: boolean): ColumnM
     pattern.test(key),
   )?.[0];
   if (role || key === '') return { role: role ?? 'ignore', attribute: null };
-  const attribute = isSelected ? attributeName(title) : (standardAttribute(title) ?? headerAttribute(key));
+  const attribute = isSelected
+    ? attributeName(title)
+    : (findStandardAttribute(title) ?? findAttributeByHeading(key));
   return { role: attribute === null ? 'ignore' : 'attribute', attribute };
 }
 

@@ -39,6 +39,7 @@ const fileInput = z.strictObject({
     .default({}),
   sheet: line(100).nullable().default(null),
   seats: z.boolean().default(false),
+  /** Whether to keep aliases, groups and attributes in a list that rules can use. */
   forRules: z.boolean().default(true),
   allRows: z.boolean().default(false),
 });
@@ -63,7 +64,7 @@ const toImportRequest = ({ base64, ...rest }: z.infer<typeof fileInput>) => ({
 });
 
 /** A query about users that the rule editor needs too. */
-const readForRules = read({
+const ruleEditorProcedure = read({
   access: 'people',
   roles: ['user-operator', 'policy-operator'],
   alsoIn: ['rules'],
@@ -73,7 +74,7 @@ const readForRules = read({
 });
 
 export const directoryRouter = router({
-  lists: readForRules.query(({ ctx }) => ctx.services.directory.lists()),
+  lists: ruleEditorProcedure.query(({ ctx }) => ctx.services.directory.lists()),
 
   /** The groups and attributes available to rules. */
   names: read({
@@ -94,12 +95,12 @@ export const directoryRouter = router({
   }),
 
   /** A user's groups and attributes, as the rules see them. */
-  about: readForRules
+  about: ruleEditorProcedure
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.about(input)),
 
   /** Like `about`, with the source of each fact. */
-  person: readForRules
+  person: ruleEditorProcedure
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.services.directory.person(input)),
 
@@ -130,7 +131,7 @@ export const directoryRouter = router({
     exposes: exposure<z.infer<typeof fileInput> & { confirmed: boolean }>('change-directory', {
       when: ({ forRules }) => forRules,
       // The admin UI and the CLI compress differently, and ask for different rows in the result.
-      binds: async ({ base64, list, isPartial, encoding, columns, mapping, sheet, seats }) => ({
+      approvalScope: async ({ base64, list, isPartial, encoding, columns, mapping, sheet, seats }) => ({
         list,
         isPartial,
         encoding,
@@ -140,7 +141,7 @@ export const directoryRouter = router({
         seats,
         file: await fileDigest(Buffer.from(base64, 'base64')),
       }),
-      async shows({ confirmed, ...input }, { directory }) {
+      async describe({ confirmed, ...input }, { directory }) {
         const request = toImportRequest({ ...input, allRows: false });
         const preview = await directory.preview(request);
         if (preview.mustConfirm && !confirmed) throw new AdminRefusal('not-allowed', 'lists.largeChange');

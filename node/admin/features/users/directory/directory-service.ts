@@ -30,7 +30,7 @@ export function directoryService(
   const cache: DirectoryCache = deps.past
     ? {
         prefetch: async () => {},
-        factsByDirectory: () => [],
+        listFactsByDirectory: () => [],
         getUserFacts: (address) => directory.getUserFacts(keyAssignments.listAddressVariants(address)),
       }
     : deps.directoryCache;
@@ -54,7 +54,12 @@ export function directoryService(
       const address = parseAddressInput(input);
       await cache.prefetch([address]);
       const names = keyAssignments.listAddressVariants(address);
-      return buildUserView(deps.models, names, cache.getUserFacts(address), cache.factsByDirectory(address));
+      return buildUserView(
+        deps.models,
+        names,
+        cache.getUserFacts(address),
+        cache.listFactsByDirectory(address),
+      );
     },
     /** Exports a directory server's current contents as a file to preview and import. Changes nothing. */
     read(request: ServerRequest): Promise<DirectoryExport> {
@@ -111,8 +116,8 @@ function buildUserView(
 ): UserView {
   const groupPaths = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
   const sources: UserFactSource[] = [
-    ...directory.findListsContaining(addresses).map(({ list, person }) => {
-      return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
+    ...directory.findListsContaining(addresses).map(({ list, userFacts }) => {
+      return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...userFacts, silence: '' };
     }),
     ...lookups.map(({ directory: name, facts, atMs, outage }) => {
       const { attributes, groups } = facts;

@@ -37,6 +37,7 @@ export interface ImportPreview {
   readonly added: Sampled<string>;
   /** `what` describes the change, such as `department: HR → Sales`. */
   readonly changed: Sampled<{ readonly name: string; readonly what: string }>;
+  /** Entries that are removed. */
   readonly gone: Sampled<string>;
   /** Entries that are removed, or lose a group or attribute without a replacement. */
   readonly losing: Sampled<string>;
@@ -46,11 +47,13 @@ export interface ImportPreview {
    */
   readonly mustConfirm: boolean;
   readonly attributes: readonly string[];
+  /** The headers of ignored columns. */
   readonly leftOut: readonly string[];
   readonly encoding: string;
   /** Non-ASCII text from the file, for checking the assumed encoding. Null if the encoding is known or there is no such text. */
   readonly sample: string | null;
   readonly problems: Sampled<LineProblem>;
+  /** Number of rows without an email address. */
   readonly withoutAddress: number;
   /** Conditions of published rules that match someone now but nobody after the import. */
   readonly idleRules: readonly string[];

@@ -3,7 +3,7 @@
  * The list readers then interpret the attributes.
  */
 
-import { accountKey, distinguishedKey } from '#domain/users/aliases.ts';
+import { accountKey, distinguishedNameKey } from '#domain/users/aliases.ts';
 import { DIRECTORY_ATTRIBUTES } from '#domain/users/attribute-names.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
@@ -43,7 +43,7 @@ const HEADER_ALIASES: Readonly<Record<string, string>> = { uniquemember: 'member
 
 const VALUE_BYTES_MAX = 1500; // No department or group name is longer.
 
-/** The first row holds the headers. The others end with their last value. */
+/** The first row holds the headers. The other rows omit trailing empty cells. */
 export function entriesToTable(
   entries: readonly DirectoryEntry[],
   kind: EntryKind,
@@ -59,7 +59,7 @@ export function entriesToTable(
       const text = toText(value);
       cells[column] = cells[column] ? `${cells[column]}\n${text}` : text;
     }
-    return { line: index + 2, cells: [...cells].map((cell = '') => cell) };
+    return { line: index + 2, cells: Array.from(cells, (cell) => cell ?? '') };
   });
   return [{ line: 1, cells: [...columnIndexes.keys()] }, ...rows];
 }
@@ -71,10 +71,10 @@ export function entriesToLdif(
   columns: readonly string[],
   knownNames: KnownNames,
 ): Uint8Array {
-  const line = (name: string, value: Uint8Array): string =>
+  const formatLine = (name: string, value: Uint8Array): string =>
     `${name}:: ${Buffer.from(value).toString('base64')}\n`;
   const texts = Array.from(exportEntries(entries, kind, columns, knownNames), ({ dn, values }) =>
-    [line('dn', Buffer.from(dn)), ...values.map(([title, value]) => line(title, value))].join(''),
+    [formatLine('dn', Buffer.from(dn)), ...values.map(([title, value]) => formatLine(title, value))].join(''),
   );
   return Buffer.from(texts.join('\n'));
 }
@@ -109,21 +109,23 @@ function* exportEntries(
 }
 
 function* withPrimaryAddresses(entries: readonly DirectoryEntry[]): Iterable<DirectoryEntry> {
-  const sharedAddresses = teamAddresses(entries);
+  const sharedAddresses = findTeamAddresses(entries);
   for (const entry of entries) yield withPrimaryAddress(entry, sharedAddresses);
 }
 
 const toText = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
 
 /** Addresses such as `info@` that several users have in addition to their own. */
-function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> {
+function findTeamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> {
   const seen = new Set<string>();
   const shared = new Set<string>();
   for (const { attributes } of entries) {
     const { mail = [] } = attributes;
     if (mail.length < 2) continue;
-    for (const address of mail.map((value) => toText(value).toLowerCase()))
-      (seen.has(address) ? shared : seen).add(address);
+    for (const address of mail.map((value) => toText(value).toLowerCase())) {
+      if (seen.has(address)) shared.add(address);
+      else seen.add(address);
+    }
   }
   return shared;
 }
@@ -133,7 +135,7 @@ function withPrimaryAddress(
   { dn, attributes }: DirectoryEntry,
   sharedAddresses: ReadonlySet<string>,
 ): DirectoryEntry {
-  const { mail: mailValues = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
+  const { mail: mailValues = [], proxyaddresses = [], objectsid = [], ...otherAttributes } = attributes;
   const sharedRank = (value: Uint8Array): number => Number(sharedAddresses.has(toText(value).toLowerCase()));
   // Attribute values are unordered (RFC 4511 §4.1.7). Sort team addresses last, so that they do not merge several users
   // into one.
@@ -149,7 +151,7 @@ function withPrimaryAddress(
       ...(primary.length === 0 ? { mail } : {}),
       proxyaddresses: addresses.map((value) => Buffer.from(value)),
       objectsid: objectsid.flatMap((value) => Buffer.from(parseSid(value) ?? [])),
-      ...others,
+      ...otherAttributes,
     },
   };
 }
@@ -166,7 +168,7 @@ function* withKnownMembers(
 ): Iterable<DirectoryEntry> {
   const listGroups: ListGroups = {
     byName: new Map(),
-    byDn: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
+    byDn: new Map(entries.map(({ dn }) => [distinguishedNameKey(dn), dn])),
     withDn: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
   };
   const isKnown = (value: Uint8Array): boolean => {

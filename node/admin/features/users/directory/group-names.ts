@@ -5,16 +5,16 @@ import { commonName, parseCellNames } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { LineProblem } from './table-layout.ts';
 
-/** Each group has one spelling and one string, which all of its members share. */
+/** Interns group names: the first spelling of each name is used for all of the group's members. */
 export function createGroupNames() {
   const spellings = new Map<string, string>();
   const byFullName = new Map<string, string>();
   const fullNames = new Map<string, string>();
   const problems: LineProblem[] = [];
-  const spelling = (name: string): string => memoised(spellings, entryKey(name), () => name);
+  const canonicalName = (name: string): string => memoised(spellings, entryKey(name), () => name);
   function toShortName(fullName: string, line: number): string {
     const name = commonName(fullName);
-    if (name === fullName) return spelling(name);
+    if (name === fullName) return canonicalName(name);
     const key = entryKey(name);
     const firstFullName = fullNames.get(key);
     if (firstFullName === undefined) fullNames.set(key, entryKey(fullName));
@@ -22,11 +22,11 @@ export function createGroupNames() {
       problems.push({ line, message: `several groups are named ${name}; they are treated as one` });
       fullNames.set(key, ''); // Reported once.
     }
-    return spelling(name);
+    return canonicalName(name);
   }
   return {
     problems,
-    spelling,
+    canonicalName,
     parseCell(cell: string, line: number): string[] {
       // Splitting DNs is slow, and most cells list only groups that have occurred before.
       const cachedNames = cell.split(/[;|\n]/).map((part) => byFullName.get(part));

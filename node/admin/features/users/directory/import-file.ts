@@ -46,7 +46,7 @@ export async function importFile(
   if (request.forRules === false && !request.seats)
     throw new AdminRefusal('malformed', 'lists.nothingSelected');
   const plan = await planInWorker(deps.models, request, commit);
-  const progress = { hasBegun: false };
+  const progress = { hasWritten: false };
   try {
     await recordList(deps, plan, progress);
     const hasSeats = request.seats && plan.preview.kind === 'people';
@@ -59,7 +59,7 @@ export async function importFile(
       const isListedAgain = outcome === 'new' && isErased(deps.models, address);
       const { seat = null, note: seatNote } = (await assignSeat?.(planned)) ?? {};
       if (seat) seats[seat] += 1;
-      if (commit && seat === 'added') progress.hasBegun = true;
+      if (commit && seat === 'added') progress.hasWritten = true;
       const note = [seatNote, isListedAgain && RELISTED_NOTE, planned.note].filter(Boolean).join(' ');
       return { line, address, name, outcome, seat, note };
     };
@@ -77,7 +77,7 @@ export async function importFile(
     return { ...plan.preview, seats: hasSeats ? seats : null, rows, rowCount };
   } catch (error) {
     const cause = toRefusal(error as Error);
-    if (!progress.hasBegun || !(cause instanceof AdminRefusal)) throw cause;
+    if (!progress.hasWritten || !(cause instanceof AdminRefusal)) throw cause;
     throw new AdminRefusal(cause.code, 'lists.partlyImported', { cause });
   }
 }
@@ -86,17 +86,17 @@ export async function importFile(
 async function recordList(
   deps: ImportDeps,
   { events, version, preview }: FilePlan,
-  progress: { hasBegun: boolean },
+  progress: { hasWritten: boolean },
 ) {
   const bytes = events.reduce((sum, event) => sum + event.size, 0);
-  const size = bytes <= BATCH_BYTES_MAX && events.length <= BATCH_EVENTS_MAX ? events.length : 1;
+  const batchSize = bytes <= BATCH_BYTES_MAX && events.length <= BATCH_EVENTS_MAX ? events.length : 1;
   const stream = userListStream(preview.list);
-  for (let from = 0; from < events.length; from += size) {
-    const batch = events.slice(from, from + size).map(({ size: _, ...event }) => {
+  for (let offset = 0; offset < events.length; offset += batchSize) {
+    const batch = events.slice(offset, offset + batchSize).map(({ size: _, ...event }) => {
       return { ...event, payload: inflateRawSync(event.payload) };
     });
-    await appendWithRetry(deps.ledger, batch, { stream, version: version + from });
-    progress.hasBegun = true;
+    await appendWithRetry(deps.ledger, batch, { stream, version: version + offset });
+    progress.hasWritten = true;
     await awaitReadModels(deps);
   }
 }
@@ -132,7 +132,8 @@ function createSeatAssigner(
     if (kind !== 'user' && user.status !== 'enrolled') return { seat: kind };
     if (isErased(models, address)) return { seat: 'refused', note: ERASED_NOTE };
     const atMs = actor?.atMs ?? 0;
-    const isRename = user.status === 'enrolled' && !user.link && isDamaged(user.name) && isUsable(name);
+    const isRename =
+      user.status === 'enrolled' && !user.link && isGarbledName(user.name) && isUsableName(name);
     const command: UserCommand = isRename
       ? { type: 'ChangePerson', name, language: user.language, at: atMs }
       : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: atMs };
@@ -150,5 +151,6 @@ function createSeatAssigner(
 }
 
 /** Question marks are left by an earlier export in ASCII. */
-const isDamaged = (name: string): boolean => name === '' || name.includes('?');
-const isUsable = (name: string): boolean => !isDamaged(name) && [...name].length <= NAME_CHARACTERS_MAX;
+const isGarbledName = (name: string): boolean => name === '' || name.includes('?');
+const isUsableName = (name: string): boolean =>
+  !isGarbledName(name) && [...name].length <= NAME_CHARACTERS_MAX;

@@ -1,6 +1,6 @@
 /** Resolves the members of a group list. Each kind of name is matched only against names of the same kind. Pure. */
 
-import { accountKey, displayNameKey, distinguishedKey } from '#domain/users/aliases.ts';
+import { accountKey, displayNameKey, distinguishedNameKey } from '#domain/users/aliases.ts';
 import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { parseForeignSid } from '#node/platform/fetch/security-id.ts';
@@ -16,7 +16,7 @@ export interface KnownNames {
 export interface ListGroups {
   /** By `entryKey` of names and addresses. */
   readonly byName: ReadonlyMap<string, string>;
-  /** By `distinguishedKey`. */
+  /** By `distinguishedNameKey`. */
   readonly byDn: ReadonlyMap<string, string>;
   /** The `entryKey` of each group whose own row has its DN. */
   readonly withDn: ReadonlySet<string>;
@@ -59,10 +59,10 @@ function resolveIfUnique(name: string, users: readonly string[]): ResolvedMember
 
 /** `key` is an `accountKey`, which never denotes a group (RFC 2307). Windows accounts are stored by their bare name. */
 export function findByAccount(key: string, knownNames: KnownNames): ResolvedMembers | null {
-  const bare = key.slice('uid='.length);
+  const accountName = key.slice('uid='.length);
   return (
     resolveToAll(key, knownNames.findUsersByName(key)) ??
-    resolveIfUnique(bare, knownNames.findUsersByName(bare))
+    resolveIfUnique(accountName, knownNames.findUsersByName(accountName))
   );
 }
 
@@ -72,7 +72,7 @@ export function findByDn(
   listGroups: ListGroups,
   knownNames: KnownNames,
 ): ResolvedMembers | null {
-  const key = distinguishedKey(name);
+  const key = distinguishedNameKey(name);
   const group = listGroups.byDn.get(key);
   if (group !== undefined) return { members: [group] };
   const users = knownNames.findUsersByName(parseForeignSid(name) ?? key);

@@ -19,8 +19,8 @@ export function createLdifReader(
   const columnIndexes = new Map(titles.map((title, index) => [title.toLowerCase(), index]));
   const rows: TableRow[] = [];
   let entry: { line: number; cells: string[] } | null = null;
-  let folded = { line: 0, text: '' };
-  let lines = 0;
+  let logicalLine = { line: 0, text: '' };
+  let lineNumber = 0;
 
   function endEntry(): void {
     // Copied, because a substring would keep its whole block in memory.
@@ -29,7 +29,7 @@ export function createLdifReader(
     entry = null;
   }
 
-  function readLine({ line, text }: typeof folded): void {
+  function readLine({ line, text }: typeof logicalLine): void {
     const [, name, separator, value = ''] = /^([\w.;=*-]+)(:[:<]?) *(.*)$/s.exec(text) ?? [];
     if (name === undefined) {
       if (text.trim() === '') endEntry();
@@ -38,7 +38,7 @@ export function createLdifReader(
     }
     const key = name.toLowerCase();
     checkExportLine(line, key, value, entry === null);
-    if (separator === ':<' || (entry === null && BETWEEN_ENTRIES.includes(key))) return;
+    if (separator === ':<' || (entry === null && SEARCH_METADATA_KEYS.includes(key))) return;
     if (key === 'dn') endEntry();
     entry ??= { line, cells: [] };
     const column = columnIndexes.get(key) ?? titles.push(name) - 1;
@@ -52,15 +52,15 @@ export function createLdifReader(
     const texts = block.split(/\r\n?|\n/);
     if (texts.at(-1) === '') texts.pop();
     for (const text of texts) {
-      lines += 1;
-      if (text.startsWith(' ')) folded.text += text.slice(1);
+      lineNumber += 1;
+      if (text.startsWith(' ')) logicalLine.text += text.slice(1);
       else {
-        readLine(folded);
-        folded = { line: lines, text };
+        readLine(logicalLine);
+        logicalLine = { line: lineNumber, text };
       }
     }
     if (isLast) {
-      readLine(folded);
+      readLine(logicalLine);
       endEntry();
     }
     return rows.splice(0);
@@ -68,7 +68,7 @@ export function createLdifReader(
 }
 
 /** The lines that `ldapsearch` writes about the search itself. */
-const BETWEEN_ENTRIES = [
+const SEARCH_METADATA_KEYS = [
   'version',
   'search',
   'result',
@@ -79,8 +79,8 @@ const BETWEEN_ENTRIES = [
   'pagedresults',
 ];
 
-function checkExportLine(line: number, key: string, value: string, isBetween: boolean): void {
-  if (isBetween && key === 'result' && !/^0\b/.test(value))
+function checkExportLine(line: number, key: string, value: string, isBetweenEntries: boolean): void {
+  if (isBetweenEntries && key === 'result' && !/^0\b/.test(value))
     throw new AdminRefusal('malformed', 'lists.incompleteExport', { line, value });
   if (key === 'changetype' && !/add\s*$/i.test(value))
     throw new AdminRefusal('malformed', 'lists.ldifChanges', { line, value });

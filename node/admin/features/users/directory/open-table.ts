@@ -15,8 +15,14 @@ import { openWorkbook, type SheetTest } from './workbook-rows.ts';
 
 const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
 const BLOCK_BYTES = 64 * 1024;
+const ZIP_SIGNATURE = [0x50, 0x4b, 0x03]; // .xlsx
+const OLE_SIGNATURE = [0xd0, 0xcf, 0x11]; // .xls
+const GZIP_SIGNATURE = [0x1f, 0x8b];
 
-export interface OpenTable {
+const hasSignature = (bytes: Uint8Array, signature: readonly number[]): boolean =>
+  signature.every((byte, index) => bytes[index] === byte);
+
+export interface TableSource {
   readonly format: 'csv' | 'xlsx' | 'ldif';
   readonly sheets: readonly string[];
   readonly sheet: string | null;
@@ -31,18 +37,17 @@ export async function openTable(
   { bytes, encoding, sheet = null }: { bytes: Uint8Array; encoding: string | null; sheet?: string | null },
   isList: SheetTest,
   warn: Warn,
-): Promise<OpenTable> {
-  const start = await firstItem(readChunks(bytes), new Uint8Array());
-  if (start[0] === 0x50 && start[1] === 0x4b && start[2] === 3) {
+): Promise<TableSource> {
+  const firstChunk = await firstItem(readChunks(bytes), new Uint8Array());
+  if (hasSignature(firstChunk, ZIP_SIGNATURE)) {
     const workbook = await openWorkbook(await buffer(readChunks(bytes)), sheet, isList, warn);
     return { ...workbook, format: 'xlsx', encoding: () => ({ encoding: 'utf-8', isAssumed: false }) };
   }
-  if (start[0] === 0xd0 && start[1] === 0xcf && start[2] === 0x11)
-    throw new AdminRefusal('malformed', 'tables.oldWorkbook');
+  if (hasSignature(firstChunk, OLE_SIGNATURE)) throw new AdminRefusal('malformed', 'tables.oldWorkbook');
   let decoded = { encoding: 'utf-8', isAssumed: false };
   async function* decodeBlocks(): AsyncGenerator<string> {
     const decode = createSpreadsheetDecoder(encoding);
-    for await (const block of wholeLines(readChunks(bytes), detectTextEncoding(start))) {
+    for await (const block of chunkByLines(readChunks(bytes), detectTextEncoding(firstChunk))) {
       const { text, ...detected } = decode(block);
       decoded = detected;
       yield text;
@@ -81,7 +86,7 @@ async function firstItem<T>(items: AsyncIterable<T>, fallback: T): Promise<T> {
 
 /** The UI and the command line compress uploads, which makes a user list twenty times smaller. */
 async function* readChunks(input: Uint8Array): AsyncGenerator<Uint8Array> {
-  if (input[0] !== 0x1f || input[1] !== 0x8b) {
+  if (!hasSignature(input, GZIP_SIGNATURE)) {
     for (let offset = 0; offset < input.length; offset += BLOCK_BYTES)
       yield input.subarray(offset, offset + BLOCK_BYTES);
     return;
@@ -102,7 +107,7 @@ async function* readChunks(input: Uint8Array): AsyncGenerator<Uint8Array> {
 const LINE_FEEDS = { 'utf-8': [0x0a], 'utf-16le': [0x0a, 0], 'utf-16be': [0, 0x0a] };
 
 /** Cuts after line feeds, so that no character is split. */
-async function* wholeLines(
+async function* chunkByLines(
   chunks: AsyncIterable<Uint8Array>,
   encoding: keyof typeof LINE_FEEDS,
 ): AsyncGenerator<Uint8Array> {

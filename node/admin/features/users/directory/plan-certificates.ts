@@ -7,9 +7,9 @@
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { parseCellAddresses } from '#domain/users/cell-values.ts';
-import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
-import { currentSmimeKeys, findOwnKey } from '#node/pki/ca/certified-keys.ts';
+import { findOwnKey, selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { toOwnCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { DirectoryChange, DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -51,12 +51,12 @@ export function planCertificates(
     const planned = planEntry(models, entry, current, alsoSmime, atMs);
     const name = users[0]?.address ?? entry.dn;
     if (planned) entries.push({ name, ...planned });
-    const others = (entry.attributes.usersmimecertificate ?? []).filter(
+    const foreignBundles = (entry.attributes.usersmimecertificate ?? []).filter(
       (file) => !isGatewayCertificate(models, leafFingerprint(file), null),
     );
-    if (current.length > 0 && others.length > 0) hidden.push(name);
+    if (current.length > 0 && foreignBundles.length > 0) hidden.push(name);
   }
-  const absent = [...models.users.people()].flatMap(({ address }) =>
+  const absent = [...models.users.listEnrolledUsers()].flatMap(({ address }) =>
     !matched.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
   );
   return { entries, absent, hidden };
@@ -77,8 +77,8 @@ function planEntry(
     (der) => isGatewayCertificate(models, sha256(der), atMs) && !currentByHash.has(sha256(der)),
   );
   const publishedBundles = attributes.usersmimecertificate ?? [];
-  const leaves = new Set(publishedBundles.map(leafFingerprint));
-  const newBundles = alsoSmime ? current.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
+  const leafHashes = new Set(publishedBundles.map(leafFingerprint));
+  const newBundles = alsoSmime ? current.filter(({ facts }) => !leafHashes.has(facts.sha256)) : [];
   const obsoleteBundles = publishedBundles.filter(
     (file) =>
       isGatewayCertificate(models, leafFingerprint(file), atMs) && !currentByHash.has(leafFingerprint(file)),
@@ -89,7 +89,7 @@ function planEntry(
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
   const toBundle = (stored: KnownCertificate): Uint8Array => {
     const { certificate, chain } = toOwnCertificate(models, stored, '');
-    return certificatesOnly([certificate, ...chain]);
+    return encodeCertificatesOnly([certificate, ...chain]);
   };
   const values = [
     { attribute, add: added.map(([, der]) => der), remove: removed },
@@ -123,7 +123,7 @@ const entryAddresses = ({ attributes }: DirectoryEntry): readonly string[] => {
 };
 
 function encryptionCertificate(models: ReadModels, address: string, atMs: number): KnownCertificate | null {
-  const keys = currentSmimeKeys(models, address, atMs, 0);
+  const keys = selectCurrentSmimeKeys(models, address, atMs, 0);
   return keys && models.certificates.get(keys.encryption.certificate);
 }
 

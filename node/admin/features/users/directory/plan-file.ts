@@ -54,13 +54,15 @@ const NOTES_MAX = 5; // Per row; a group may have thousands of unknown members.
 
 export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promise<FilePlan> {
   const { request, commit } = job;
-  let copy: DirectoryProjection | undefined;
+  let directoryCopy: DirectoryProjection | undefined;
   const compact = createEntryCompactor();
   const copyDirectory = (fileEntries: readonly ListEntry[]) =>
     copyLists(job, fetchEntries, fileEntries, compact);
-  const parsed = await parseListFile(request, async () => (copy ??= await copyDirectory([])), compact).then(
-    withDeflatedRows,
-  );
+  const parsed = await parseListFile(
+    request,
+    async () => (directoryCopy ??= await copyDirectory([])),
+    compact,
+  ).then(withDeflatedRows);
   if (request.forRules === false)
     return {
       preview: { ...previewWithoutList(parsed), ...parsed.file },
@@ -68,7 +70,7 @@ export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promis
       version: 0,
       events: [],
     };
-  const directory = copy ?? (await copyDirectory(parsed.entries));
+  const directory = directoryCopy ?? (await copyDirectory(parsed.entries));
   const list = chooseListName(directory, job.maintainers, request.list, parsed.kind);
   const planned = planList({ directory, policy: { allPublished: () => job.ruleSets } }, parsed, {
     ...request,
@@ -98,8 +100,8 @@ async function copyLists(
       if (slice.length === 0) break;
       from += slice.length;
       for (const stored of slice) {
-        const repeated = findByName(sorted, stored.name);
-        const entry = repeated && isSameEntry(repeated, stored) ? repeated : compact(stored);
+        const fileEntry = findByName(sorted, stored.name);
+        const entry = fileEntry && isSameEntry(fileEntry, stored) ? fileEntry : compact(stored);
         entries.set(entryKey(entry.name), entry);
       }
     }
@@ -112,14 +114,14 @@ async function copyLists(
 
 /** A binary search, because a map would take ten times the memory while it grows. */
 function findByName(sorted: readonly ListEntry[], name: string): ListEntry | undefined {
-  let from = 0;
-  let to = sorted.length;
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (sorted[middle]!.name < name) from = middle + 1;
-    else to = middle;
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle]!.name < name) low = middle + 1;
+    else high = middle;
   }
-  return sorted[from]?.name === name ? sorted[from] : undefined;
+  return sorted[low]?.name === name ? sorted[low] : undefined;
 }
 
 /** Copied, because the result is a view of a larger buffer. */
@@ -151,8 +153,10 @@ function buildPages(
   };
   const rowNote = ({ line }: ParsedRow): string => {
     const messages = notes.get(line)?.map(({ message }) => message) ?? [];
-    const more = messages.length - NOTES_MAX;
-    return [...messages.slice(0, NOTES_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
+    const omittedCount = messages.length - NOTES_MAX;
+    return [...messages.slice(0, NOTES_MAX), ...(omittedCount > 0 ? [`and ${omittedCount} more`] : [])].join(
+      '; ',
+    );
   };
   const toPage = (slice: readonly ParsedRow[]): PlannedRow[] =>
     slice.map((row) => ({ ...row, outcome: rowOutcome(row), note: rowNote(row) }));
@@ -179,7 +183,7 @@ function buildEvents(
   );
   const stream = userListStream(list);
   const meta = metaForStep(actor, 'list');
-  const state = directory.list(list)?.state ?? userListDecider.zero;
+  const state = directory.list(list)?.state ?? userListDecider.initialState;
   const common = {
     list,
     kind,

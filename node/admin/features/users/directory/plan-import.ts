@@ -108,10 +108,17 @@ export function planList(
   const before = stored?.entries ?? new Map<string, ListEntry>();
   const change = diffList(before, parsed.entries, request);
   // Most syncs change nothing, so avoid rebuilding the index for them.
-  const isSame = change.added.length + change.changed.length + change.gone.length === 0;
-  const after = isSame ? before : applyChange(before, change);
-  const directoryAfter = isSame ? directory : directoryWith(directory, list, after);
-  const preview = buildPreview(list, parsed, before, change, after, importOutcome(models, directoryAfter));
+  const isUnchanged = change.added.length + change.changed.length + change.gone.length === 0;
+  const after = isUnchanged ? before : applyChange(before, change);
+  const directoryAfter = isUnchanged ? directory : copyDirectoryWithList(directory, list, after);
+  const preview = buildPreview(
+    list,
+    parsed,
+    before,
+    change,
+    after,
+    findImportWarnings(models, directoryAfter),
+  );
   return { change, version: stored?.state.version ?? 0, before, after, directoryAfter, preview };
 }
 
@@ -177,13 +184,13 @@ function describeDifference(before: ListEntry | undefined, after: ListEntry): st
   const attributes = [...names]
     .filter((name) => joinValues(before, name) !== joinValues(after, name))
     .map((name) => `${name}: ${joinValues(before, name) || '–'} → ${joinValues(after, name) || '–'}`);
-  const onlyIn = (items: readonly string[], others: readonly string[]): string[] => {
+  const difference = (items: readonly string[], others: readonly string[]): string[] => {
     const keys = new Set(others.map(entryKey));
     return items.filter((item) => !keys.has(entryKey(item)));
   };
   const listExtras = (entry: ListEntry, other: ListEntry): string[] => [
-    ...onlyIn(entry.groups, other.groups),
-    ...onlyIn(entry.also, other.also).filter(isAddress),
+    ...difference(entry.groups, other.groups),
+    ...difference(entry.also, other.also).filter(isAddress),
   ];
   return [
     ...attributes,
@@ -193,18 +200,20 @@ function describeDifference(before: ListEntry | undefined, after: ListEntry): st
 }
 
 /** Which rules would stop matching. `directoryAfter` holds all lists after the import, since another list may have the same user. */
-function importOutcome(
+function findImportWarnings(
   { directory, policy }: Models,
   directoryAfter: DirectoryProjection,
 ): Pick<ImportPreview, 'idleRules' | 'circles'> {
   // Ignore conditions that already matched nobody.
-  const before = new Set(ruleWarnings(policy, directory.names()));
-  const idleRules = ruleWarnings(policy, directoryAfter.names()).filter((warning) => !before.has(warning));
+  const before = new Set(listRuleWarnings(policy, directory.names()));
+  const idleRules = listRuleWarnings(policy, directoryAfter.names()).filter(
+    (warning) => !before.has(warning),
+  );
   return { idleRules, circles: directoryAfter.cycles() };
 }
 
 /** A copy of the directory in which the list has `entries`. */
-export function directoryWith(
+export function copyDirectoryWithList(
   directory: DirectoryProjection,
   list: string,
   entries: Map<string, ListEntry>,
@@ -219,11 +228,11 @@ export function directoryWith(
 }
 
 /** The warnings for all published rules, each prefixed with its rule's name. */
-function ruleWarnings(policy: Models['policy'], names: DirectoryNames): string[] {
+function listRuleWarnings(policy: Models['policy'], names: DirectoryNames): string[] {
   return [...policy.allPublished()].flatMap(({ book }) => {
     const parsed = parseRuleSet(book, names);
     if ('problems' in parsed) return [];
-    return parsed.doubts.map(({ path, message }) => {
+    return parsed.warnings.map(({ path, message }) => {
       const rule = book.rules[Number(/^rules\.(\d+)/.exec(path)?.[1])];
       return rule ? `${rule.name}: ${message}` : message;
     });

@@ -14,10 +14,10 @@ import type { FetchEntries, FileJob, FilePlan } from './plan-file.ts';
 import { listMaintainers } from './plan-import.ts';
 
 const MEMORY_MB = 256; // 200,000 users in the file, and as many others in the lists. V8 collects less often with more.
-const YOUNG_MB = 6;
+const YOUNG_GENERATION_MB = 6;
 const TIMEOUT_MS = 10 * MINUTE_MS; // The largest file takes under a minute on an idle machine.
 const LARGE_LIST_ENTRIES = 20_000;
-const FILES_MAX = 5; // Each waiting file holds its upload in memory.
+const PENDING_FILES_MAX = 5; // Each waiting file holds its upload in memory.
 const SLICE_ENTRIES = 200; // Small enough to be freed by the next minor collection.
 
 const lock = new Lock();
@@ -31,16 +31,20 @@ export async function planInWorker(
   request: ImportRequest,
   commit: FileJob['commit'],
 ): Promise<FilePlan> {
-  if (pendingFiles >= FILES_MAX) throw new AdminRefusal('unavailable', 'lists.busy');
+  if (pendingFiles >= PENDING_FILES_MAX) throw new AdminRefusal('unavailable', 'lists.busy');
   pendingFiles += 1;
   try {
-    return await lock.run(() => run(models, request, commit));
+    return await lock.run(() => runWorker(models, request, commit));
   } finally {
     pendingFiles -= 1;
   }
 }
 
-async function run(models: ListModels, request: ImportRequest, commit: FileJob['commit']): Promise<FilePlan> {
+async function runWorker(
+  models: ListModels,
+  request: ImportRequest,
+  commit: FileJob['commit'],
+): Promise<FilePlan> {
   // Without `forRules`, the result must not depend on the lists: the caller may be restricted to one organisation.
   const { forRules = true } = request;
   if (models.directory.lists().some(({ entries }) => entries.size > LARGE_LIST_ENTRIES)) {
@@ -48,13 +52,13 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     await nextTurn();
   }
   const lists = forRules ? [...models.directory.save()] : [];
-  const inUse = forRules ? Object.keys(models.directory.names().attributes) : [];
+  const attributesInUse = forRules ? Object.keys(models.directory.names().attributes) : [];
   const entries = new Map(lists.map(([key, list]) => [key, [...list.entries.values()]]));
   const fetchEntries: FetchEntries = async ({ list, from }) =>
     JSON.stringify(entries.get(list)?.slice(from, from + SLICE_ENTRIES) ?? []);
   const job: FileJob = {
     // Attributes that are already in use are selected automatically.
-    request: { ...request, columns: [...request.columns, ...inUse] },
+    request: { ...request, columns: [...request.columns, ...attributesInUse] },
     commit,
     lists: lists.map(([key, { entries: _, holders: __, ...listInfo }]) => [key, listInfo]),
     ruleSets: [...models.policy.allPublished()].map(({ book }) => ({ book })),
@@ -65,12 +69,12 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
-    youngMb: YOUNG_MB,
+    youngMb: YOUNG_GENERATION_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
     onRequest: callHandlers<ImportPort>({ entries: fetchEntries }),
   });
-  const result = await pool.run(job, 'alone');
+  const result = await pool.run(job, 'dedicated');
   await pool.stop(); // Its memory is free before the lists grow.
   if (result.kind !== 'done')
     throw new AdminRefusal('malformed', 'lists.unreadable', { detail: result.reason });

@@ -28,13 +28,13 @@ export interface ParsedFile extends ParsedList {
 }
 
 const NO_KNOWN_NAMES: KnownNames = { findUsersByName: () => [], isGroup: () => false };
-const RULES_ONLY: readonly ColumnRole[] = ['groups', 'group', 'attribute'];
+const RULE_ONLY_ROLES: readonly ColumnRole[] = ['groups', 'group', 'attribute'];
 const SAMPLE_CHARS = 80;
 
-/** `knownNames` is called only for a group list, whose members may be users of other lists. */
+/** `loadKnownNames` is called only for a group list, whose members may be users of other lists. */
 export async function parseListFile(
   request: ListFile,
-  knownNames: () => Promise<KnownNames>,
+  loadKnownNames: () => Promise<KnownNames>,
   store?: ReadOptions['store'],
 ): Promise<ParsedFile> {
   const { seats = false, forRules = true } = request;
@@ -51,18 +51,18 @@ export async function parseListFile(
   const passes = readTable(
     layout,
     kind,
-    kind === 'groups' && forRules ? await knownNames() : NO_KNOWN_NAMES,
+    kind === 'groups' && forRules ? await loadKnownNames() : NO_KNOWN_NAMES,
     {
       warn,
       store,
     },
   );
   let pass = passes.next();
-  for (let warnOnce = warn; !pass.done; warnOnce = () => {}, pass = passes.next()) {
-    for await (const rows of table.rows(warnOnce)) {
-      if (table.format === 'csv') checkWidths(rows, layout, warnOnce);
-      checkSwallowedRows(rows, warnOnce);
-      for (const row of rows) pass.value(cleanCells(row, layout, warnOnce));
+  for (let warnInFirstPass = warn; !pass.done; warnInFirstPass = () => {}, pass = passes.next()) {
+    for await (const rows of table.rows(warnInFirstPass)) {
+      if (table.format === 'csv') checkWidths(rows, layout, warnInFirstPass);
+      checkSwallowedRows(rows, warnInFirstPass);
+      for (const row of rows) pass.value(cleanCells(row, layout, warnInFirstPass));
     }
   }
   const parsed = pass.value;
@@ -70,9 +70,9 @@ export async function parseListFile(
   if (seats && parsed.kind === 'people' && !hasRole(layout, 'name', 'first-name', 'last-name'))
     warn('noNames');
   const { encoding, isAssumed } = table.encoding();
-  const data = head.filter(({ line }) => line > layout.headerLine);
+  const dataRows = head.filter(({ line }) => line > layout.headerLine);
   const columns = fullLayout.columns.map(({ index, title, role, attribute }) => {
-    const sample = data.map(({ cells }) => cells[index]?.trim()).find(Boolean) ?? '';
+    const sample = dataRows.map(({ cells }) => cells[index]?.trim()).find(Boolean) ?? '';
     return { position: index + 1, header: title, role, attribute, sample: sample.slice(0, SAMPLE_CHARS) };
   });
   const { format, sheets, sheet } = table;
@@ -91,11 +91,13 @@ async function readHead(batches: AsyncIterable<readonly TableRow[]>): Promise<Ta
 
 /** Seats do not depend on these columns, so errors in them must not block the import. */
 function withoutRuleData({ columns, headerLine }: TableLayout, head: readonly TableRow[]): TableLayout {
-  const isUnjoined = (index: number): boolean => head.some(({ cells }) => isTypeName(cells[index] ?? ''));
-  const effectiveRole = ({ role, usualRole, index }: Column): ColumnRole => {
-    if (role === 'attribute' && (usualRole === 'enabled' || usualRole === 'disabled')) return usualRole;
-    return RULES_ONLY.includes(role) ||
-      (role === 'aliases' && isUnjoined(index) && hasRole({ columns }, 'address'))
+  // PowerShell exports a type name instead of the values if a multi-valued attribute was not joined.
+  const containsTypeNames = (index: number): boolean =>
+    head.some(({ cells }) => isTypeName(cells[index] ?? ''));
+  const effectiveRole = ({ role, defaultRole, index }: Column): ColumnRole => {
+    if (role === 'attribute' && (defaultRole === 'enabled' || defaultRole === 'disabled')) return defaultRole;
+    return RULE_ONLY_ROLES.includes(role) ||
+      (role === 'aliases' && containsTypeNames(index) && hasRole({ columns }, 'address'))
       ? 'ignore'
       : role;
   };
@@ -105,7 +107,7 @@ function withoutRuleData({ columns, headerLine }: TableLayout, head: readonly Ta
   };
 }
 
-/** A short row is either written by hand or cut off. */
+/** Warns about rows with too few cells, which were either written by hand or truncated. */
 function checkWidths(rows: readonly TableRow[], { columns, headerLine }: TableLayout, warn: Warn): void {
   const width = columns.findLastIndex(({ role }) => role !== 'ignore') + 1;
   for (const { line, cells } of rows)
@@ -115,12 +117,12 @@ function checkWidths(rows: readonly TableRow[], { columns, headerLine }: TableLa
 
 /** A spreadsheet that opens a file with a stray quotation mark puts the following rows into one cell, and saves that validly. */
 function checkSwallowedRows(rows: readonly TableRow[], warn: Warn): void {
-  const isRow = (text: string): boolean => {
+  const looksLikeRow = (text: string): boolean => {
     const cells = text.split(/[,;\t]/).filter((cell) => cell.trim() !== '');
     return text.includes('@') && cells.filter((cell) => !/[@=]/.test(cell)).length > 1;
   };
   for (const { line, cells } of rows)
-    if (cells.some((cell) => cell.includes('\n') && cell.split('\n').slice(1).some(isRow)))
+    if (cells.some((cell) => cell.includes('\n') && cell.split('\n').slice(1).some(looksLikeRow)))
       warn('swallowedRows', { line });
 }
 

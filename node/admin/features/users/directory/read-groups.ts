@@ -1,7 +1,7 @@
 /** Reads a group list. Each row has a group and one or more members, which may themselves be groups. */
 
 import { memoised } from '#domain/kernel/memoised.ts';
-import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/aliases.ts';
+import { accountKey, distinguishedNameKey, groupAddressKey } from '#domain/users/aliases.ts';
 import {
   commonName,
   isDirectoryName,
@@ -62,7 +62,7 @@ export function* readGroups(
       rows.push({ line, kind: 'unreadable', address: '', name: '' });
       return;
     }
-    const group = names.spelling(groupName);
+    const group = names.canonicalName(groupName);
     const problemsBefore = problems.length;
     for (const address of getAddresses(row).filter((candidate) => candidate !== entryKey(group))) {
       addMembership(address, group);
@@ -113,11 +113,11 @@ function* indexGroups(
       .cells('groups')
       .flatMap(({ text }) => parseCellNames(text).filter(isDistinguishedName));
     for (const parent of parents)
-      if (!listGroups.byDn.has(distinguishedKey(parent)))
-        listGroups.byDn.set(distinguishedKey(parent), commonName(parent));
+      if (!listGroups.byDn.has(distinguishedNameKey(parent)))
+        listGroups.byDn.set(distinguishedNameKey(parent), commonName(parent));
     const dnCells = [...row.cells('group'), ...row.cells('account').filter(({ key }) => isDnHeader(key))];
     for (const dn of dnCells.map(({ text }) => toSingleLine(text)).filter(isDirectoryName)) {
-      listGroups.byDn.set(distinguishedKey(dn), group);
+      listGroups.byDn.set(distinguishedNameKey(dn), group);
       listGroups.withDn.add(entryKey(group));
     }
   };
@@ -131,10 +131,12 @@ function readGroupName(row: Row): string | null {
   if (groupCell) return commonName(toSingleLine(groupCell.text));
   const names = row.cells('name', 'account');
   const texts = NAME_HEADERS.flatMap((header) => names.find(({ key }) => key === header)?.text ?? []);
-  const [best = row.cells('name')[0]?.text] = texts;
-  if (best === undefined) return null;
+  const [preferredName = row.cells('name')[0]?.text] = texts;
+  if (preferredName === undefined) return null;
   // A renamed group may keep its old `cn` alongside the new one. The DN has the current one.
-  return commonName(toSingleLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
+  return commonName(
+    toSingleLine((preferredName.includes('\n') && texts.find(isDistinguishedName)) || preferredName),
+  );
 }
 
 const resolveAccounts = (cell: string, knownNames: KnownNames): ResolvedMembers[] =>

@@ -48,13 +48,13 @@ export function readRows(
   const warn = (): void => {};
   const layout = detectLayout(rows, { columns }, warn);
   const passes = readTable(layout, detectListKind(layout), knownNames, { warn });
-  for (let pass = passes.next(); ; pass = passes.next()) {
-    if (pass.done) {
-      const { rows: _, ...content } = pass.value;
-      return content;
-    }
+  let pass = passes.next();
+  while (!pass.done) {
     rows.forEach(pass.value);
+    pass = passes.next();
   }
+  const { rows: _, ...content } = pass.value;
+  return content;
 }
 
 /** A group list has a members column, or one group per row and nothing else about the user. */
@@ -83,7 +83,7 @@ export function* readTable(
       if (row === null) return;
       if ('message' in row) unreadable.set(row.line, row);
       else {
-        if (isFirst) checkTexts(row, options.warn);
+        if (isFirst) warnAboutDamagedText(row, options.warn);
         visit(row);
       }
     };
@@ -121,7 +121,7 @@ const FORMULA_ERROR =
  * An ASCII export replaces other letters with question marks, and in "CSV (MS-DOS)" `ü` reads as a control character.
  * UTF-8 that was opened as "ANSI" has `Ã¼` for `ü`.
  */
-function checkTexts(row: Row, warn: Warn): void {
+function warnAboutDamagedText(row: Row, warn: Warn): void {
   for (const { title, text } of row.cells(
     'name',
     'first-name',
@@ -168,23 +168,23 @@ const USER_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
 const isUserRow = (row: Row): boolean =>
   row.cells('ignore', 'attribute').some(({ key, text }) => key === 'objectclass' && USER_CLASS.test(text));
 
-const isGroup = (row: Row): boolean => !isUserRow(row) && row.cells('members', 'groups').length > 0;
+const isGroupRow = (row: Row): boolean => !isUserRow(row) && row.cells('members', 'groups').length > 0;
 
 /**
  * Reads an export with both users and groups as a user list that includes all memberships. Returns null if it has no
  * users with an address.
  */
 function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<ParsedEntries | null> {
-  const others: ParsedRow[] = [];
+  const otherRows: ParsedRow[] = [];
   const users = yield* readUsers(layout, options, (row) => {
     if (isUserRow(row)) return true;
     const name = row.cells('account', 'name')[0]?.text ?? '';
-    if (!isGroup(row)) others.push({ line: row.line, kind: 'no-address', address: '', name });
+    if (!isGroupRow(row)) otherRows.push({ line: row.line, kind: 'no-address', address: '', name });
     return false;
   });
   if (users.entries.length === 0) return null;
   // A member that is not in the file has no email address, so no rule can refer to it.
-  const members = yield* readGroups(layout, indexNames(users.entries), isGroup);
+  const members = yield* readGroups(layout, indexNames(users.entries), isGroupRow);
   const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
   const getGroups = (key: string): readonly string[] => groups.get(key) ?? [];
   const userAddresses = new Set(users.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
@@ -203,7 +203,7 @@ function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<
     },
   );
   const groupProblems = members.problems.filter(({ message }) => !message.startsWith(UNKNOWN_MEMBER));
-  const rows = [...users.rows, ...members.rows, ...others];
+  const rows = [...users.rows, ...members.rows, ...otherRows];
   return { ...users, entries, rows, problems: [...users.problems, ...groupProblems] };
 }
 

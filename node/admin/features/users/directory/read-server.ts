@@ -29,6 +29,7 @@ export interface ServerRequest {
   readonly base: string;
   /** An RFC 4515 filter. If empty, all users with an email address, or all groups. */
   readonly filter: string;
+  /** The kind of entries to read. */
   readonly what: 'people' | 'groups';
   /** Additional attributes to read. Invalid names are ignored. */
   readonly columns: readonly string[];
@@ -68,7 +69,10 @@ export async function readServer(
       kind: what,
       base: base || refusalText('directories.root'),
     });
-  return { file: entriesToLdif(result.entries, what, columns, knownNames), notAsked: result.notAsked ?? [] };
+  return {
+    file: entriesToLdif(result.entries, what, columns, knownNames),
+    notAsked: result.skippedReferrals ?? [],
+  };
 }
 
 type ServerConnection = Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user'>;
@@ -97,27 +101,27 @@ export async function searchServer(
   const common = { ...toDirectoryServer(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
   const base = await resolveSearchBase(request.base, common, fetch);
   if (typeof base !== 'string') return base;
-  const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
+  const readsLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
     ...EXPORTED_ATTRIBUTES[what],
     ...INTERNAL_ATTRIBUTES[what],
     ...extraAttributes,
     ...(what === 'people' ? columns.filter(isAttribute) : []),
   ];
-  const inPages = entriesMax === undefined;
+  const usePaging = entriesMax === undefined;
   const result = await fetch.searchDirectory({
     ...common,
     base,
     scope: 'sub',
-    filter: request.filter || FILTERS[hasLogins ? 'logins' : what],
+    filter: request.filter || FILTERS[readsLogins ? 'logins' : what],
     attributes: [...new Set(attributes)],
-    inPages,
+    usePaging,
   });
   if (result.kind !== 'ok' || what === 'groups') return result;
   const users = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
-  const groups = { ...common, base: extractDomainDn(base), scope: 'sub', inPages } as const;
+  const groupSearch = { ...common, base: extractDomainDn(base), scope: 'sub', usePaging } as const;
   const resolved = await withPrimaryGroups(users, (filter, requestedAttributes) =>
-    fetch.searchDirectory({ ...groups, filter, attributes: requestedAttributes }),
+    fetch.searchDirectory({ ...groupSearch, filter, attributes: requestedAttributes }),
   );
   return resolved.kind === 'ok' ? { ...result, entries: resolved.entries } : resolved;
 }
@@ -136,22 +140,23 @@ export async function searchCertificates(
   const common = { ...toDirectoryServer(request), follow: request.follow, entriesMax: ENTRIES_MAX };
   const base = await resolveSearchBase(request.base, common, fetch);
   if (typeof base !== 'string') return base;
-  const userFilter = request.filter.replace(/^(?!\().+/, '($&)');
-  const search = (part: string): Promise<DirectoryResult> =>
+  const userFilter = request.filter.replace(/^(?!\().+/, '($&)'); // Adds missing parentheses.
+
+  const search = (filterTerm: string): Promise<DirectoryResult> =>
     fetch.searchDirectory({
       ...common,
       base,
       scope: 'sub',
-      inPages: true,
-      filter: `(&${userFilter}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
+      usePaging: true,
+      filter: `(&${userFilter}(|(userCertificate=*)(userSMIMECertificate=*))${filterTerm})`,
       attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...extraAttributes],
     });
   const unsplitResult = await search('');
   if (unsplitResult.kind !== 'too-large') return unsplitResult;
-  const parts = FIRST_CHARACTERS.map((first) => `(mail=${first}*)`);
+  const filterTerms = FIRST_CHARACTERS.map((first) => `(mail=${first}*)`);
   const entries = new Map<string, DirectoryEntry>();
-  for (const part of [...parts, `(!(|${parts.join('')}))`]) {
-    const result = await search(part);
+  for (const filterTerm of [...filterTerms, `(!(|${filterTerms.join('')}))`]) {
+    const result = await search(filterTerm);
     if (result.kind !== 'ok') return result;
     for (const entry of result.entries) entries.set(entry.dn, entry);
   }

@@ -4,9 +4,9 @@
  */
 
 import { memoised } from '#domain/kernel/memoised.ts';
-import { accountKey, displayNameAlias, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
+import { accountKey, displayNameAlias, distinguishedNameKey, isAddress } from '#domain/users/aliases.ts';
 import {
-  type FoundAddresses,
+  type ParsedCellAddresses,
   parseCellAddresses,
   parseCellValues,
   toSingleLine,
@@ -82,7 +82,7 @@ export function* readUsers(
     const { line } = row;
     const { addresses, invalid, signInColumn } = readAddresses(row, warn);
     for (const text of invalid) problems.push({ line, message: `${text} is not an email address` });
-    const [address, ...others] = addresses;
+    const [address, ...otherAddresses] = addresses;
     const name = fullName(row);
     if (address === undefined) {
       if (invalid.length === 0) withoutAddress += 1;
@@ -103,7 +103,7 @@ export function* readUsers(
       address,
       store({
         name: address,
-        also: union(existing?.also, [...others, ...readOtherNames(row)]),
+        also: union(existing?.also, [...otherAddresses, ...readOtherNames(row)]),
         attributes: mergeAttributes(row, existing?.attributes),
         groups: union(
           existing?.groups,
@@ -113,8 +113,8 @@ export function* readUsers(
         ),
       }),
     );
-    const active = signInColumn && hasAddresses ? 'sign-in-name' : 'user';
-    const kind = isDisabled(row, warn) ? 'disabled' : active;
+    const activeKind = signInColumn && hasAddresses ? 'sign-in-name' : 'user';
+    const kind = isDisabled(row, warn) ? 'disabled' : activeKind;
     if (!existing || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
   };
   for (const { line, address } of rows) {
@@ -152,19 +152,18 @@ function readOtherNames(row: Row): string[] {
 function toNameKeys({ key, role }: Cell, name: string): string[] {
   if (role === 'name') return name.includes('@') ? [] : [displayNameAlias(name)];
   // Seats find their account by the DN as the server spells it.
-  if (isDnHeader(key)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
+  if (isDnHeader(key)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedNameKey(name)];
   if (key === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
   if (key === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
   return parseCellValues(name).map(accountKey);
 }
 
 /** The primary address comes first. The sign-in name is used only if there is no other, since it may merely look like one. */
-function readAddresses(row: Row, warn: Warn): FoundAddresses & { readonly signInColumn?: string } {
-  const hasOnlyAliases = ({ role, text }: Cell): number =>
-    Number(role === 'aliases' && !text.includes('SMTP:'));
+function readAddresses(row: Row, warn: Warn): ParsedCellAddresses & { readonly signInColumn?: string } {
+  const aliasRank = ({ role, text }: Cell): number => Number(role === 'aliases' && !text.includes('SMTP:'));
   const parsedCells = row
     .cells('address', 'aliases')
-    .toSorted((a, b) => hasOnlyAliases(a) - hasOnlyAliases(b))
+    .toSorted((a, b) => aliasRank(a) - aliasRank(b))
     .map((cell) => ({ cell, ...parseCellAddresses(cell.text) }));
   const addresses = [...new Set(parsedCells.flatMap((parsed) => parsed.addresses))];
   const invalid = [...new Set(parsedCells.flatMap((parsed) => parsed.invalid))];

@@ -10,8 +10,9 @@ const PLAIN_NAME_HEADERS = ['name', 'naam', 'nom'];
 
 /** The name joined from its parts. Empty if the row has none, or has the full name instead of the last name. */
 export function joinedName(row: Row): string {
-  const isPrefix = ({ key }: Cell): number => Number(key.startsWith('tussenvoegsel'));
-  const first = row.cells('first-name').toSorted((a, b) => isPrefix(a) - isPrefix(b));
+  // A Dutch surname prefix (tussenvoegsel, such as "van") follows the first name.
+  const prefixRank = ({ key }: Cell): number => Number(key.startsWith('tussenvoegsel'));
+  const first = row.cells('first-name').toSorted((a, b) => prefixRank(a) - prefixRank(b));
   const last = row.cells('last-name');
   const [name, secondName] = row.cells('name');
   if (last.length > 0 || !name) return [...first, ...last].map(firstLine).join(' ').trim();
@@ -40,12 +41,12 @@ const INACTIVE =
   /^(?:suspended|archived|disabled|inactive|blocked|deleted|gesperrt|deaktiviert|inaktiv|archiviert|ausgetreten|inactief|opgeschort|geblokkeerd|uitgeschakeld|suspendu|inactif|désactivé)$/i;
 const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in [MS-ADTS].
 /** Shared and linked mailboxes send mail, although their accounts are always disabled. */
-const WITHOUT_SIGN_IN = /^(?:(?:Remote)?SharedMailbox|LinkedMailbox|2|4|34359738368)$/i;
+const SHARED_MAILBOX_TYPE = /^(?:(?:Remote)?SharedMailbox|LinkedMailbox|2|4|34359738368)$/i;
 
 export function isDisabled(row: Row, warn: Warn): boolean {
-  const isOff = ({ key, title, text, role, usualRole }: Cell): boolean => {
+  const indicatesDisabled = ({ key, title, text, role, defaultRole }: Cell): boolean => {
     // A state column may also be imported for rules.
-    const meaning = role === 'attribute' ? usualRole : role;
+    const meaning = role === 'attribute' ? defaultRole : role;
     if (meaning !== 'enabled' && meaning !== 'disabled') return false;
     if (key === 'useraccountcontrol' && /^\d+$/.test(text)) return (Number(text) & ACCOUNT_DISABLED) !== 0;
     if (YES.test(text) || NO.test(text)) return YES.test(text) === (meaning === 'disabled');
@@ -54,9 +55,9 @@ export function isDisabled(row: Row, warn: Warn): boolean {
     return false;
   };
   return (
-    row.cells('enabled', 'disabled', 'attribute').some(isOff) &&
+    row.cells('enabled', 'disabled', 'attribute').some(indicatesDisabled) &&
     !row
       .cells('ignore', 'attribute')
-      .some(({ key, text }) => key.endsWith('recipienttypedetails') && WITHOUT_SIGN_IN.test(text))
+      .some(({ key, text }) => key.endsWith('recipienttypedetails') && SHARED_MAILBOX_TYPE.test(text))
   );
 }

@@ -26,10 +26,10 @@ export interface Column extends ColumnMeaning {
   readonly key: string;
   readonly index: number;
   /** The role that the header alone suggests. */
-  readonly usualRole: ColumnRole;
+  readonly defaultRole: ColumnRole;
 }
 
-export interface Cell extends Pick<Column, 'title' | 'key' | 'role' | 'attribute' | 'usualRole'> {
+export interface Cell extends Pick<Column, 'title' | 'key' | 'role' | 'attribute' | 'defaultRole'> {
   readonly text: string;
 }
 
@@ -90,10 +90,10 @@ export function detectLayout(head: readonly TableRow[], choices: ColumnChoices, 
   const titles =
     header?.cells ?? Array<string>(Math.max(0, ...rows.map(({ cells }) => cells.length))).fill('');
   const columns = parseColumns(titles, choices.columns, mapping);
-  const unknown = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
-  if (unknown)
+  const unmatchedMapping = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
+  if (unmatchedMapping)
     throw new AdminRefusal('malformed', 'tables.noColumn', {
-      column: unknown[0],
+      column: unmatchedMapping[0],
       columns: columns.map(({ title }) => title),
     });
   const guess = (index: number, role: ColumnRole): void => {
@@ -123,10 +123,12 @@ function findHeader(rows: readonly TableRow[], selected: readonly string[], mapp
   for (const row of rows) {
     if (best && row.cells.some(hasAddress)) break;
     if (row.cells.some(hasAddress)) continue;
-    const usual = parseColumns(row.cells, selected, []);
+    const defaultColumns = parseColumns(row.cells, selected, []);
     const mapped = parseColumns(row.cells, selected, byHeader);
-    if (!identifiesUsers(usual) && !identifiesUsers(mapped)) continue;
-    const count = mapped.filter(({ role, usualRole }) => role !== 'ignore' || usualRole !== 'ignore').length;
+    if (!identifiesUsers(defaultColumns) && !identifiesUsers(mapped)) continue;
+    const count = mapped.filter(
+      ({ role, defaultRole }) => role !== 'ignore' || defaultRole !== 'ignore',
+    ).length;
     if (count > bestCount) {
       best = row;
       bestCount = count;
@@ -137,20 +139,20 @@ function findHeader(rows: readonly TableRow[], selected: readonly string[], mapp
 
 function parseColumns(headers: readonly string[], selected: readonly string[], mapping: Mapping): Column[] {
   const selectedKeys = new Set(selected.map(normaliseHeader));
-  const usual = headers.map((header, index): Column => {
+  const defaultColumns = headers.map((header, index): Column => {
     const key = normaliseHeader(header);
     const title = header.trim() || `#${index + 1}`;
-    const usualRole = detectColumnMeaning(header, false).role;
-    return { title, key, index, usualRole, ...detectColumnMeaning(header, selectedKeys.has(key)) };
+    const defaultRole = detectColumnMeaning(header, false).role;
+    return { title, key, index, defaultRole, ...detectColumnMeaning(header, selectedKeys.has(key)) };
   });
   // If another column names the group, `groupemail` holds its address rather than its name.
-  const hasGroupName = usual.some(({ role, key }) => role === 'group' && key !== 'groupemail');
-  const groupAddress = hasRole({ columns: usual }, 'members') ? 'address' : 'ignore';
-  return usual.map((column) => {
+  const hasGroupName = defaultColumns.some(({ role, key }) => role === 'group' && key !== 'groupemail');
+  const groupAddressRole = hasRole({ columns: defaultColumns }, 'members') ? 'address' : 'ignore';
+  return defaultColumns.map((column) => {
     const choice = mapping.findLast(([name]) => isNamed(column, name))?.[1];
     if (choice === undefined)
       return hasGroupName && column.role === 'group' && column.key === 'groupemail'
-        ? { ...column, role: groupAddress }
+        ? { ...column, role: groupAddressRole }
         : column;
     const chosen = parseColumnChoice(choice, column.title);
     if (chosen) return { ...column, ...chosen };
@@ -165,11 +167,11 @@ export function parseRow({ columns, headerLine }: TableLayout, row: TableRow): R
   if (cells.slice(columns.length).some((cell) => cell.trim() !== ''))
     return { line, message: 'has more cells than the header; text that contains a separator must be quoted' };
   const nonEmptyCells: Cell[] = [];
-  for (const { title, key, role, attribute, usualRole, index } of columns) {
+  for (const { title, key, role, attribute, defaultRole, index } of columns) {
     const text = cells[index]?.trim() ?? '';
     if (text === '') continue;
     if (role !== 'ignore' && isTypeName(text)) throw typeNameError(line, title, text);
-    nonEmptyCells.push({ title, key, role, attribute, usualRole, text });
+    nonEmptyCells.push({ title, key, role, attribute, defaultRole, text });
   }
   return { line, cells: (...roles) => nonEmptyCells.filter(({ role }) => roles.includes(role)) };
 }

@@ -19,11 +19,11 @@ const PARTS_MAX = 10_000;
 const COLUMNS_MAX = 1000;
 const LONG_STRING_CHARS = 300; // Above this length, deflating saves more than it adds.
 
-const unreadable = (problem: RefusalText): AdminRefusal =>
+const unreadableError = (problem: RefusalText): AdminRefusal =>
   new AdminRefusal('malformed', 'tables.unreadableWorkbook', { problem });
 
 function throwUnreadable(error: unknown): never {
-  throw error instanceof AdminRefusal ? error : unreadable(refusalText('tables.workbook.damaged'));
+  throw error instanceof AdminRefusal ? error : unreadableError(refusalText('tables.workbook.damaged'));
 }
 
 /** Parses a part of the archive, pausing after each chunk. */
@@ -67,10 +67,12 @@ export async function openWorkbook(
   const sheets = visible.map(({ name }) => name);
   const [calculation] = await readElements('xl/workbook.xml', 'calcPr');
   const isStale = /1|true/.test(calculation?.fullCalcOnLoad ?? '');
-  const shared = relations.find(({ Type }) => Type?.endsWith('/sharedStrings'));
-  const strings = shared ? await readSharedStrings(parsePart, resolvePath(shared)) : () => '';
+  const sharedStringsRelation = relations.find(({ Type }) => Type?.endsWith('/sharedStrings'));
+  const getSharedString = sharedStringsRelation
+    ? await readSharedStrings(parsePart, resolvePath(sharedStringsRelation))
+    : () => '';
   const readRows = (path: string, warnForRow: Warn) =>
-    sheetRows(parsePart, path, strings, isStale, warnForRow);
+    readSheetRows(parsePart, path, getSharedString, isStale, warnForRow);
   const findFirstList = async () => {
     for (const sheet of visible) if (await isList(readRows(sheet.path, () => {}))) return sheet;
     return visible[0];
@@ -89,15 +91,16 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
   const archive = await fromBufferPromise(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), {
     lazyEntries: true,
   });
-  if (archive.entryCount > PARTS_MAX) throw unreadable(refusalText('tables.workbook.tooManyParts'));
+  if (archive.entryCount > PARTS_MAX) throw unreadableError(refusalText('tables.workbook.tooManyParts'));
   const parts = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) parts.set(entry.fileName.toLowerCase(), entry);
   if (!parts.has('xl/workbook.xml')) throw new AdminRefusal('malformed', 'tables.notWorkbook');
   return async function* (path, handler) {
     const entry = parts.get(path.toLowerCase());
-    if (!entry) throw unreadable(refusalText('tables.workbook.partMissing'));
+    if (!entry) throw unreadableError(refusalText('tables.workbook.partMissing'));
     // Unpacking stops at the declared size, so a part gains nothing by understating it.
-    if (entry.uncompressedSize > PART_BYTES_MAX) throw unreadable(refusalText('tables.workbook.tooLarge'));
+    if (entry.uncompressedSize > PART_BYTES_MAX)
+      throw unreadableError(refusalText('tables.workbook.tooLarge'));
     const parser = createXmlParser(handler);
     const decoder = new TextDecoder();
     let checksum = 0;
@@ -110,7 +113,7 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
     } catch (error) {
       throwUnreadable(error);
     }
-    if (checksum !== entry.crc32) throw unreadable(refusalText('tables.workbook.damaged'));
+    if (checksum !== entry.crc32) throw unreadableError(refusalText('tables.workbook.damaged'));
   };
 }
 
@@ -140,10 +143,10 @@ async function readSharedStrings(parsePart: ParsePart, path: string): Promise<Sh
 }
 
 /** `isStale`: the workbook asks to be calculated when it is opened. */
-async function* sheetRows(
+async function* readSheetRows(
   parsePart: ParsePart,
   path: string,
-  strings: SharedStrings,
+  getSharedString: SharedStrings,
   isStale: boolean,
   warn: Warn,
 ): AsyncGenerator<TableRow[]> {
@@ -174,15 +177,16 @@ async function* sheetRows(
     if (name === 'c') {
       const value = text.take();
       // Scripts write formulas without results, or with 0 as a placeholder. An empty result has the type `str`.
-      const isUncalculated =
-        isFormula && (value === '' ? type !== 'str' : isStale && type === 'n' && value === '0');
+      const lacksResult = value === '' && type !== 'str';
+      const isPlaceholder = isStale && type === 'n' && value === '0';
+      const isUncalculated = isFormula && (lacksResult || isPlaceholder);
       if (isUncalculated) warn('uncalculated', { line });
       if (isUncalculated || value === '') return;
       if (!(column >= 0 && column < COLUMNS_MAX))
-        throw unreadable(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
+        throw unreadableError(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
       if (type === 'b') cells[column] = value === '1' ? 'TRUE' : 'FALSE';
       else if (type === 'n') cells[column] = normalizeCellNumber(value);
-      else cells[column] = type === 's' ? strings(Number(value)) : value;
+      else cells[column] = type === 's' ? getSharedString(Number(value)) : value;
     } else if (name === 'row' && cells.length > 0) {
       if (isHidden) warn('hiddenRows', { line });
       rows.push({ line, cells: Array.from(cells, (cell = '') => cell) });

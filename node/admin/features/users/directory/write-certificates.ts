@@ -20,7 +20,7 @@ export async function previewCertificates(
   request: CertificatesRequest,
   atMs: number,
 ): Promise<CertificatesPreview> {
-  return publishingPreview(await loadPlan(deps, request, atMs), []);
+  return toPublishingPreview(await loadPlan(deps, request, atMs), []);
 }
 
 export async function writeCertificates(
@@ -28,10 +28,10 @@ export async function writeCertificates(
   request: CertificatesRequest,
   actor: Actor,
 ): Promise<CertificatesPreview> {
-  return writePlanned(deps, request, await loadPlan(deps, request, actor.atMs), actor);
+  return writeCertificatesPlan(deps, request, await loadPlan(deps, request, actor.atMs), actor);
 }
 
-export async function writePlanned(
+export async function writeCertificatesPlan(
   deps: Deps,
   request: Parameters<typeof toDirectoryServer>[0],
   plan: CertificatesPlan,
@@ -55,7 +55,7 @@ export async function writePlanned(
     const meta = metaForStep(actor, offset);
     await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, meta);
   }
-  return publishingPreview(plan, refused);
+  return toPublishingPreview(plan, refused);
 }
 
 async function loadPlan(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
@@ -65,7 +65,7 @@ async function loadPlan(deps: Deps, request: CertificatesRequest, atMs: number):
   return planCertificates(deps.models, result.entries, request.alsoSmime, atMs);
 }
 
-export function publishingPreview(
+export function toPublishingPreview(
   { entries, absent, hidden }: CertificatesPlan,
   refused: readonly string[],
 ): CertificatesPreview {

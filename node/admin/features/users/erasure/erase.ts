@@ -1,6 +1,7 @@
 /**
  * Performs an erasure: records what will be erased, takes each item out of use, deletes the data keys, checks again,
- * redacts the log, cleans this gateway's files and signs the statement. `goes` lists the items to erase, and `remains` the data that must be retained.
+ * redacts the log, cleans this gateway's files and signs the statement. In the recorded events, `goes` lists
+ * the items to erase, and `remains` the data that must be retained.
  *
  * Every step is idempotent, so any gateway can resume an erasure in progress. Items are taken out of use before their
  * data key is deleted, so no message encounters a key that cannot be decrypted. A message in flight may still create a
@@ -32,7 +33,7 @@ import {
   erasureDecider,
   erasureStream,
   mergeRemaining,
-  type Remaining,
+  type RemainingData,
 } from '#domain/users/erasure/erasure.ts';
 import { replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import {
@@ -52,36 +53,36 @@ import { closePdfMailbox, generateUnusableKey } from '#node/partners/webmail-acc
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type FindDeps, findPersonalData } from './find-personal-data.ts';
+import { findPersonalData, type PersonalDataDeps } from './find-personal-data.ts';
 import { identifySubject } from './identify.ts';
 import type { EraseLocally } from './local-erasure.ts';
 import { applyRedaction, planRedaction } from './redact-log.ts';
 
-const SETTLE_MS = 1000; // Only milliseconds pass between sealing a secret and recording it.
+const ROUND_DELAY_MS = 1000; // Only milliseconds pass between sealing a secret and recording it.
 const ROUNDS_MAX = 5;
 
-export interface EraseDeps extends FindDeps {
+export interface EraseDeps extends PersonalDataDeps {
   readonly authority: Pick<CertificateAuthority, 'revoke'>;
   readonly eraseLocally: EraseLocally;
 }
 
 /** The erasures that this process is working on. */
-const running = new WeakMap<ReadModels, Map<string, Promise<void>>>();
+const erasuresInProgress = new WeakMap<ReadModels, Map<string, Promise<void>>>();
 
-export const isErasing = (models: ReadModels): boolean => (running.get(models)?.size ?? 0) > 0;
+export const isErasing = (models: ReadModels): boolean => (erasuresInProgress.get(models)?.size ?? 0) > 0;
 
-/** `extraRemains` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
+/** `extraRetained` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
 export function executeErasure(
   deps: EraseDeps,
   address: string,
-  extraRemains: readonly Remaining[] | null,
+  extraRetained: readonly RemainingData[] | null,
   actor: Actor,
 ): Promise<void> {
-  const inProgress = memoised(running, deps.models, () => new Map<string, Promise<void>>());
+  const inProgress = memoised(erasuresInProgress, deps.models, () => new Map<string, Promise<void>>());
   return memoised(inProgress, address, () =>
     (isPseudonym(address)
       ? finishErasure(deps, address, [], actor)
-      : eraseInRounds(deps, address, extraRemains, actor)
+      : eraseInRounds(deps, address, extraRetained, actor)
     ).finally(() => inProgress.delete(address)),
   );
 }
@@ -89,15 +90,15 @@ export function executeErasure(
 async function eraseInRounds(
   deps: EraseDeps,
   address: string,
-  extraRemains: readonly Remaining[] | null,
+  extraRetained: readonly RemainingData[] | null,
   actor: Actor,
 ): Promise<void> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     await awaitReadModels(deps);
-    const mayBegin = round === 0 && extraRemains !== null;
+    const mayBegin = round === 0 && extraRetained !== null;
     const last = deps.models.erasures.findLatest(address);
     // Another gateway has finished the erasure, so any data found now is newer.
-    if (!mayBegin && !(last?.underWay && last.address === address)) return;
+    if (!mayBegin && !(last?.inProgress && last.address === address)) return;
     const data = await findPersonalData(deps, address);
     const { erasable } = data;
     const identity = await identifySubject(deps, address, data);
@@ -105,7 +106,7 @@ async function eraseInRounds(
     const findings = {
       address,
       goes: erasable,
-      remains: [...data.remains, ...(extraRemains ?? [])],
+      remains: [...data.remains, ...(extraRetained ?? [])],
       at: roundActor.atMs,
     };
     const begin = {
@@ -133,16 +134,16 @@ async function eraseInRounds(
     for (const kind of ERASED_KINDS)
       for (const id of toErase[kind] ?? [])
         await stepsByKind[kind](id, metaForStep(roundActor, `${kind}|${id}`));
-    await sleep(SETTLE_MS);
+    await sleep(ROUND_DELAY_MS);
   }
   throw new AdminRefusal('conflict', 'erasure.mailKeepsArriving');
 }
 
 export function choosePseudonym({ erasures, users }: ReadModels, { address, aliases }: Identity): Pseudonym {
   const salt = erasures.all().find(({ erased }) => erased)?.erased?.salt ?? randomBytes(16).toString('hex');
-  const ourDomain = users.findDomain(address) === null ? null : domainOf(address);
+  const internalDomain = users.findDomain(address) === null ? null : domainOf(address);
   return {
-    pseudonym: newPseudonym(randomBytes(16).toString('hex'), ourDomain),
+    pseudonym: newPseudonym(randomBytes(16).toString('hex'), internalDomain),
     salt,
     digests: [address, ...aliases].map((name) => addressDigest(salt, name)),
   };
@@ -152,18 +153,18 @@ export function choosePseudonym({ erasures, users }: ReadModels, { address, alia
 async function finishErasure(
   deps: EraseDeps,
   pseudonym: string,
-  remains: readonly Remaining[],
+  remains: readonly RemainingData[],
   actor: Actor,
 ): Promise<void> {
   await awaitReadModels(deps);
   const record = deps.models.erasures.findLatest(pseudonym);
-  if (!record?.underWay) return;
+  if (!record?.inProgress) return;
   await deps.eraseLocally(pseudonym);
   await deps.ledger.purge();
   // No later erasure can redact the statement, so it must not name anybody else either.
   const anonymise = (text: string): string =>
     replaceAddresses(text, (address, written) => (isPseudonym(address) ? written : ERASED_ADDRESS));
-  const { goes: erasable, remains: recorded } = record.underWay;
+  const { goes: erasable, remains: recorded } = record.inProgress;
   const statement = buildErasureStatement(countErasable(erasable), mergeRemaining(recorded, remains)).map(
     anonymise,
   );

@@ -12,7 +12,7 @@ import {
   type Erasable,
   type ErasedKind,
   mergeRemaining,
-  type Remaining,
+  type RemainingData,
 } from '#domain/users/erasure/erasure.ts';
 import { splitNameWords } from '#domain/users/erasure/mentions.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
@@ -39,7 +39,7 @@ export interface ErasurePreview {
   /** What is erased. */
   readonly goes: readonly { readonly kind: ErasedKind; readonly count: number }[];
   /** What must be retained. */
-  readonly remains: readonly Remaining[];
+  readonly remains: readonly RemainingData[];
   /** The consequences of the erasure. */
   readonly follows: readonly Consequence[];
   /** The number of events from which the address or name is removed. */
@@ -68,7 +68,7 @@ export interface ErasureRow {
   readonly reason: string;
 }
 
-const INTERRUPTED_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
+const RESUME_AFTER_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
 interface ErasureDeps extends EraseDeps {
   readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'listQueuedEverywhere'>;
@@ -110,8 +110,10 @@ export function erasureService(deps: ErasureDeps) {
      */
     async proof({ address: input, position }: { address: string; position: string | null }): Promise<string> {
       const address = addressKey(parseAddressInput(input));
-      const ended = erasures.listByAddress(address).filter((record) => record.underWay === null);
-      const erasure = ended.findLast((record) => position === null || String(record.position) === position);
+      const completed = erasures.listByAddress(address).filter((record) => record.inProgress === null);
+      const erasure = completed.findLast(
+        (record) => position === null || String(record.position) === position,
+      );
       if (!erasure) throw new AdminRefusal('unknown', 'erasure.noStatement');
       const proof = await createErasureProof(deps.ledger, erasure.position, address).catch(throwRefusal);
       if (proof === null) throw new AdminRefusal('not-allowed', 'erasure.statementRedacted');
@@ -133,12 +135,12 @@ function approvalDetails({ address, aliases, uniqueNames }: Identity): Record<st
   };
 }
 
-const toRow = ({ address, atMs, actor, reason, underWay, position }: ErasureRecord): ErasureRow => ({
+const toRow = ({ address, atMs, actor, reason, inProgress, position }: ErasureRecord): ErasureRow => ({
   address,
   atMs,
   actor,
   reason,
-  position: underWay ? null : String(position),
+  position: inProgress ? null : String(position),
 });
 
 async function buildPreview(
@@ -158,12 +160,12 @@ async function buildPreview(
   const { models } = deps;
   const identity = await identifySubject(deps, address, data);
   const redaction = await planRedaction(deps, identity, choosePseudonym(models, identity), data);
-  const isUnderWay = Boolean(models.erasures.findLatest(address)?.underWay);
-  if (redaction.tooLong && !isUnderWay) {
-    const { category, events } = redaction.tooLong;
+  const isUnderWay = Boolean(models.erasures.findLatest(address)?.inProgress);
+  if (redaction.oversizedStream && !isUnderWay) {
+    const { category, events } = redaction.oversizedStream;
     throw new AdminRefusal('not-allowed', 'erasure.tooManyEvents', { category, count: events });
   }
-  const goes = countErasable(data.erasable);
+  const erasableCounts = countErasable(data.erasable);
   const events = redaction.changes.length;
   const remains = mergeRemaining(data.remains, redaction.remains);
   if (waiting.mails + waiting.silent.length > 0)
@@ -174,16 +176,16 @@ async function buildPreview(
   const preview = {
     address,
     waiting,
-    goes,
+    goes: erasableCounts,
     events,
     hasTraces,
     remains,
     follows: listConsequences(data.erasable, isOrderPending),
-    hasStatement: models.erasures.listByAddress(address).some(({ underWay }) => underWay === null),
+    hasStatement: models.erasures.listByAddress(address).some(({ inProgress }) => inProgress === null),
     aliases: identity.aliases,
     names: distinctNames(identity.names.filter((name) => /\p{L}/u.test(name))), // Without phone numbers.
     otherAddresses: redaction.otherAddresses,
-    isPossible: goes.length + events > 0 || hasTraces || sharesKey || isUnderWay,
+    isPossible: erasableCounts.length + events > 0 || hasTraces || sharesKey || isUnderWay,
   };
   return { preview, identity };
 }
@@ -225,26 +227,28 @@ async function countPendingMessages(
     [sender, ...recipients].map(addressKey).includes(address);
   // The queue lists some quarantined messages too.
   const quarantinedIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
-  let mails = -lists[1].rows.filter(
+  const duplicateCount = lists[1].rows.filter(
     (row) =>
       involvesAddress(row) &&
       (quarantinedIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
   ).length;
+  let messageCount = -duplicateCount;
   // The search also matches longer addresses. Matches beyond the first page are counted regardless.
-  for (const { rows, total } of lists) mails += total - rows.filter((row) => !involvesAddress(row)).length;
-  return { mails, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
+  for (const { rows, total } of lists)
+    messageCount += total - rows.filter((row) => !involvesAddress(row)).length;
+  return { mails: messageCount, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
 }
 
-function requireNoPendingMail({ mails, silent }: ErasurePreview['waiting']): void {
-  if (mails > 0) throw new AdminRefusal('not-allowed', 'erasure.mailPending', { count: mails });
+function requireNoPendingMail({ mails: messageCount, silent }: ErasurePreview['waiting']): void {
+  if (messageCount > 0) throw new AdminRefusal('not-allowed', 'erasure.mailPending', { count: messageCount });
   if (silent.length > 0)
     throw new AdminRefusal('not-allowed', 'erasure.mailMayBePending', { gateways: silent });
 }
 
 /** Resumes interrupted erasures on behalf of the operator who started them. */
-export async function finishErasures(deps: EraseDeps, isLeader: () => Promise<boolean>): Promise<void> {
-  for (const { address, actor, reason, underWay } of deps.models.erasures.all()) {
-    if (!underWay || isErasing(deps.models) || deps.nowMs() - underWay.at < INTERRUPTED_MS) continue;
+export async function resumeErasures(deps: EraseDeps, isLeader: () => Promise<boolean>): Promise<void> {
+  for (const { address, actor, reason, inProgress } of deps.models.erasures.all()) {
+    if (!inProgress || isErasing(deps.models) || deps.nowMs() - inProgress.at < RESUME_AFTER_MS) continue;
     if (!(await deps.ledger.status()).writable || !(await isLeader())) return;
     await executeErasure(deps, address, null, { actor, reason, requestId: randomUUID(), atMs: deps.nowMs() });
   }

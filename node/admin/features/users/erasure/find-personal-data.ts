@@ -7,7 +7,7 @@ import { isImported } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { offlineSubject } from '#domain/pki/keys/sealed-secret.ts';
 import { clientCertificatesStream } from '#domain/users/client-certificates.ts';
-import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
+import type { Erasable, ErasedKind, RemainingData, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { userListStream } from '#domain/users/user-list.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -34,6 +34,7 @@ interface PersonalKeys {
   readonly assignments: string[];
   /** The streams of those that are revoked or distrusted. */
   readonly blocked: string[];
+  /** `shared`: also used by another address. `foreign`: may still be valid outside the gateway. */
   readonly counts: { shared: number; foreign: number; imported: number };
 }
 
@@ -57,14 +58,14 @@ function findPersonalKeys(models: ReadModels, address: string): PersonalKeys {
     if (!records.every(isOwned)) result.counts.shared += 1;
     else {
       if (models.ownKeys.findByFingerprint(fingerprint)?.status === 'active') result.counts.foreign += 1;
-      result.assignments.push(...assignedElsewhere(models, `openpgp/${fingerprint}`, address));
+      result.assignments.push(...listOtherAssignments(models, `openpgp/${fingerprint}`, address));
     }
   }
   addCertificates(models, address, result);
   for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.listByAddress(address)) {
-    const others = listOtherAddresses(models, facts.addresses, address, firstPosition);
-    const assigned = assignedElsewhere(models, `openpgp/${fingerprint}`, address);
-    if (others.length + assigned.length > 0) result.counts.shared += 1;
+    const otherAddresses = listOtherAddresses(models, facts.addresses, address, firstPosition);
+    const assigned = listOtherAssignments(models, `openpgp/${fingerprint}`, address);
+    if (otherAddresses.length + assigned.length > 0) result.counts.shared += 1;
     else if (status === 'revoked' || status === 'distrusted')
       result.blocked.push(partnerKeyStream(fingerprint));
     else result.openPgpKeys.push(fingerprint);
@@ -79,13 +80,13 @@ function addCertificates(models: ReadModels, address: string, result: PersonalKe
   )) {
     const { sha256, addresses, usages } = facts;
     if (usages.includes('ca') || inDirectory.includes(sha256)) continue;
-    const others = listOtherAddresses(models, addresses, address, firstPosition);
-    const assigned = assignedElsewhere(models, `smime/${sha256}`, address);
+    const otherAddresses = listOtherAddresses(models, addresses, address, firstPosition);
+    const assigned = listOtherAssignments(models, `smime/${sha256}`, address);
     const hasKey = (owners: readonly string[]): boolean =>
       findOwnKey(models, { ...facts, addresses: owners }) !== null;
     // Once its only private key is erased, the certificate is useless, whatever other addresses it contains.
-    const losesOnlyKey = hasKey([address]) && !hasKey(others);
-    if (!losesOnlyKey && others.length + assigned.length > 0) result.counts.shared += 1;
+    const losesOnlyKey = hasKey([address]) && !hasKey(otherAddresses);
+    if (!losesOnlyKey && otherAddresses.length + assigned.length > 0) result.counts.shared += 1;
     else if (origin === 'own-ca') result.ownCertificates.push(sha256);
     else if (status === 'revoked' || trust === 'distrusted') result.blocked.push(certificateStream(sha256));
     else result.certificates.push(sha256);
@@ -110,19 +111,19 @@ function listOtherAddresses(
     .filter((other) => other !== address && (models.erasures.findLatest(other)?.position ?? 0n) < since);
 }
 
-const assignedElsewhere = ({ keyAssignments }: ReadModels, key: string, address: string): string[] =>
+const listOtherAssignments = ({ keyAssignments }: ReadModels, key: string, address: string): string[] =>
   keyAssignments
     .listTargets(key)
     .flatMap((target) => (addressKey(target) === address ? [] : [`${key} ${target}`]));
 
-export interface FindDeps extends ServiceDeps {
+export interface PersonalDataDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
   readonly queryGateways: QueryGateways;
 }
 
 /** Certificates from untrusted CAs are not in the log. Each gateway deletes its own when it learns of the erasure. */
 async function findInactiveCertificates(
-  { queryGateways, models }: FindDeps,
+  { queryGateways, models }: PersonalDataDeps,
   address: string,
 ): Promise<string[]> {
   const erasedAtMs = models.erasures.findLatest(address)?.atMs ?? 0;
@@ -135,17 +136,17 @@ async function findInactiveCertificates(
 
 export interface PersonalData {
   readonly erasable: Erasable;
-  readonly remains: readonly Remaining[];
+  readonly remains: readonly RemainingData[];
   /** The streams of revoked and distrusted certificates and keys, which keep their status but lose their contents. */
   readonly blockedStreams: readonly string[];
   /** The streams whose contents must not be redacted yet. */
   readonly keptStreams: ReadonlySet<string>;
   /** The streams of anyone's certificates that an external CA may have to revoke, for which it needs their contents. */
-  readonly toRevoke: ReadonlySet<string>;
+  readonly streamsToRevoke: ReadonlySet<string>;
 }
 
 /** `address` must be an `addressKey`. */
-export async function findPersonalData(deps: FindDeps, address: string): Promise<PersonalData> {
+export async function findPersonalData(deps: PersonalDataDeps, address: string): Promise<PersonalData> {
   const { models } = deps;
   const keys = findPersonalKeys(models, address);
   const fromModels = findErasable(models, address, keys, deps.nowMs());
@@ -154,19 +155,21 @@ export async function findPersonalData(deps: FindDeps, address: string): Promise
   const byKind = {
     ...fromModels,
     certificate: [...fromModels.certificate, ...(await findInactiveCertificates(deps, address))],
-    'data-key': await dataKeySubjects(deps, address, keys, isExternalUser),
+    'data-key': await listDataKeySubjects(deps, address, keys, isExternalUser),
   };
   const erasable = Object.fromEntries(Object.entries(byKind).filter(([, ids]) => ids.length > 0));
   const directories = [...models.clientCertificates.all()].filter(([, holders]) =>
     holders.has(entryKey(address)),
   );
   const keptStreams = new Set([
-    ...retainedLists(models, address).map(userListStream),
+    ...findRetainedLists(models, address).map(userListStream),
     ...directories.map(([directory]) => clientCertificatesStream(directory)),
   ]);
   const remains = await findRetainedData(deps, address, keys, erasable);
-  const toRevoke = new Set(awaitingRevocation(deps, models.externalIssuing.ordered()).map(certificateStream));
-  return { erasable, remains, blockedStreams: keys.blocked, keptStreams, toRevoke };
+  const streamsToRevoke = new Set(
+    listAwaitingRevocation(deps, models.externalIssuing.listOrderedCertificates()).map(certificateStream),
+  );
+  return { erasable, remains, blockedStreams: keys.blocked, keptStreams, streamsToRevoke };
 }
 
 /** Whether an alias or subaddress has more than entries in lists, and so needs an erasure of its own. */
@@ -220,7 +223,7 @@ function findErasable(
 }
 
 /** A subject that seals something is included even if this gateway's vault does not have it yet. */
-async function dataKeySubjects(
+async function listDataKeySubjects(
   { ledger }: ServiceDeps,
   address: string,
   { privateKeys }: PersonalKeys,
@@ -237,13 +240,13 @@ async function dataKeySubjects(
 }
 
 async function findRetainedData(
-  deps: FindDeps,
+  deps: PersonalDataDeps,
   address: string,
   keys: PersonalKeys,
   erasable: Erasable,
-): Promise<Remaining[]> {
+): Promise<RemainingData[]> {
   const { models, ledger } = deps;
-  const remains: Remaining[] = [];
+  const remains: RemainingData[] = [];
   const addRemaining = (kind: RemainingKind, applies: boolean): void => {
     if (applies) remains.push({ kind, count: 0, names: [] });
   };
@@ -278,16 +281,16 @@ async function findRetainedData(
   addCounted('foreign-certificate', keys.counts.foreign);
   addCounted(
     'external-revocation',
-    awaitingRevocation(deps, models.externalIssuing.listByHolder(address)).length,
+    listAwaitingRevocation(deps, models.externalIssuing.listByHolder(address)).length,
   );
   addCounted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
-  const directories = retainedLists(models, address);
+  const directories = findRetainedLists(models, address);
   addCounted('directory', directories.length, directories);
   return remains;
 }
 
 /** Those of the certificates that an external CA has yet to revoke. */
-function awaitingRevocation(deps: FindDeps, ordered: readonly OrderedCertificate[]): string[] {
+function listAwaitingRevocation(deps: PersonalDataDeps, ordered: readonly OrderedCertificate[]): string[] {
   const { externalIssuing } = deps.models;
   return ordered
     .filter(({ autoRevoke, notAfter }) => autoRevoke && notAfter > deps.nowMs())
@@ -296,11 +299,12 @@ function awaitingRevocation(deps: FindDeps, ordered: readonly OrderedCertificate
 }
 
 /** The lists of synchronised directories, and those in which the address is another entry's alias. */
-function retainedLists({ directory }: ReadModels, address: string): string[] {
-  const others = directory.findUsersByName(address).filter((name) => name !== entryKey(address));
+function findRetainedLists({ directory }: ReadModels, address: string): string[] {
+  const otherUsers = directory.findUsersByName(address).filter((name) => name !== entryKey(address));
   const retained = directory.lists().filter(({ directory: directoryKey, entries }) => {
     return (
-      others.some((name) => entries.has(name)) || (directoryKey !== null && entries.has(entryKey(address)))
+      otherUsers.some((name) => entries.has(name)) ||
+      (directoryKey !== null && entries.has(entryKey(address)))
     );
   });
   return retained.map(({ name }) => name);

@@ -20,9 +20,10 @@ const NAME_ATTRIBUTE =
   /^(?:cn|sn|(?:display|full|given|first|last|sur|vor|nach|anzeige)?name|(?:voor|achter)?naam)$/i;
 const PHONE_ATTRIBUTE = /phone|mobi|tele|handy/i;
 
-export interface FoundIdentity extends Identity {
+export interface SubjectIdentity extends Identity {
   /** The data subject's addresses that this erasure leaves alone. */
   readonly otherAddresses: readonly string[];
+  /** Whether someone else has the same name. */
   readonly hasNamesake: boolean;
 }
 
@@ -31,29 +32,29 @@ export async function identifySubject(
   deps: ServiceDeps,
   address: string,
   data: PersonalData,
-): Promise<FoundIdentity> {
+): Promise<SubjectIdentity> {
   const { directory } = deps.models;
   const isExclusiveToSubject = (key: string): boolean =>
     directory.findUsersByName(key).every((holder) => holder === entryKey(address)) &&
     !directory.isGroup(key) &&
     !directory.lists().some(({ state, entries }) => state.kind === 'people' && entries.has(entryKey(key)));
-  const { present, former } = directory.listAccountAddresses(address);
+  const { current, former } = directory.listAccountAddresses(address);
   // Erasing a former address leaves the rest of an account that still exists.
-  const isWholeAccount = present.length === 0 || directory.findPrimaryAddress(address) === entryKey(address);
+  const isWholeAccount = current.length === 0 || directory.findPrimaryAddress(address) === entryKey(address);
   const isAlias = (other: string): boolean =>
     isWholeAccount && isExclusiveToSubject(other) && !hasOwnData(deps.models, other, deps.nowMs());
   const rows = await listEntries(deps, new Set([address, ...former.filter(isAlias)].map(entryKey)));
   const aliasKeys = rows.flatMap((row) => row.also);
   const related = [
     ...directory.listAddresses(address),
-    ...present,
+    ...current,
     ...former,
     ...aliasKeys.filter(isAddress),
   ];
-  const others = [...new Set(related.map(addressKey))].filter(
+  const relatedAddresses = [...new Set(related.map(addressKey))].filter(
     (other) => other !== address && !isPseudonym(other),
   );
-  const aliases = others.filter(isAlias);
+  const aliases = relatedAddresses.filter(isAlias);
 
   const attributeValues = (pattern: RegExp): string[] =>
     rows.flatMap((row) =>
@@ -83,7 +84,7 @@ export async function identifySubject(
       .map(entryKey),
     names: [...names, ...attributeValues(PHONE_ATTRIBUTE)],
     uniqueNames: hasNamesake ? [] : fullNames,
-    otherAddresses: others.filter((other) => !aliases.includes(other)),
+    otherAddresses: relatedAddresses.filter((other) => !aliases.includes(other)),
     hasNamesake,
   };
 }
@@ -117,8 +118,8 @@ async function listEntries(
 
 /** From the user's seat, and from the certificates and keys that this or an earlier erasure removes. */
 async function readRecordedNames(deps: ServiceDeps, address: string, data: PersonalData): Promise<string[]> {
-  const earlier = await readPayloads<{ goes: Erasable }>(deps, erasureStream(address));
-  const streams = [data.erasable, ...earlier.map(({ goes = {} }) => goes)].flatMap((goes) => [
+  const earlierErasures = await readPayloads<{ goes: Erasable }>(deps, erasureStream(address));
+  const streams = [data.erasable, ...earlierErasures.map(({ goes = {} }) => goes)].flatMap((goes) => [
     ...[...(goes.certificate ?? []), ...(goes['own-certificate'] ?? [])].map(certificateStream),
     ...(goes['openpgp-key'] ?? []).map(partnerKeyStream),
   ]);
@@ -146,7 +147,8 @@ function isNameShared(models: ReadModels, names: readonly string[], addresses: R
   // A shared mailbox is often named after a group or a department, which earlier versions of the rules may test.
   const departments = new Set(models.directory.names().attributes.department?.map(entryKey));
   if (names.some((name) => models.directory.isGroup(name) || departments.has(entryKey(name)))) return true;
-  for (const { name, address } of models.users.people()) if (isNamesake(name, [address])) return true;
+  for (const { name, address } of models.users.listEnrolledUsers())
+    if (isNamesake(name, [address])) return true;
   for (const { facts } of models.certificates.all())
     if (isNamesake(facts.subject, facts.addresses)) return true;
   for (const { facts } of models.partnerKeys.all())

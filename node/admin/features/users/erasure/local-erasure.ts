@@ -10,7 +10,7 @@ import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { forgetImports } from '#node/admin/features/pki/imports/import-journal.ts';
+import { deleteImportsWithErasedData } from '#node/admin/features/pki/imports/import-journal.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
@@ -52,11 +52,11 @@ export function createLocalErasure({
   let savedAtMs = performance.now();
   let isIndexStale = false;
 
-  async function run(pseudonym?: string): Promise<void> {
+  async function applyErasures(pseudonym?: string): Promise<void> {
     const erasures = models.erasures
       .all()
-      .flatMap(({ erased, underWay }) =>
-        erased && (!underWay || erased.pseudonym === pseudonym) ? [erased] : [],
+      .flatMap(({ erased, inProgress }) =>
+        erased && (!inProgress || erased.pseudonym === pseudonym) ? [erased] : [],
       );
     if (erasures.length === 0) return;
     const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
@@ -76,7 +76,7 @@ export function createLocalErasure({
         if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
       await scrubQueueJournal(layout, scrub);
       alertMonitor.scrub(scrub);
-      forgetImports(join(layout.web, 'imports'), scrub);
+      deleteImportsWithErasedData(join(layout.web, 'imports'), scrub);
     }
     progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
     if (unapplied.length === 0 && performance.now() - savedAtMs < SAVE_EVERY_MS) return;
@@ -84,5 +84,5 @@ export function createLocalErasure({
     savedAtMs = performance.now();
   }
 
-  return (pseudonym) => removalLock.run(() => run(pseudonym));
+  return (pseudonym) => removalLock.run(() => applyErasures(pseudonym));
 }

@@ -10,28 +10,41 @@ import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
-import type { Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
+import type { RemainingData, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { mapStrings, someString } from '#domain/users/erasure/mentions.ts';
 import type { Pseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { type ImportedPart, redactList } from '#domain/users/erasure/redact-list.ts';
-import { isRecord, type Payload, redactRecord, streamCategory } from '#domain/users/erasure/redact-record.ts';
+import {
+  isPersonalDataStream,
+  type Payload,
+  redactRecord,
+  streamCategory,
+} from '#domain/users/erasure/redact-record.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
-import type { FoundIdentity } from './identify.ts';
+import type { SubjectIdentity } from './identify.ts';
 import { settingStillMentions } from './setting-mentions.ts';
 
 const PAGE_EVENTS = 500;
-const SLICE_MS = 15;
+const EVENT_OVERHEAD_BYTES = 1024;
+const TIME_SLICE_MS = 15;
 const CALL_BYTES_MAX = 16 * 1024 * 1024; // Half of what the ledger accepts.
 
 /** The ledger does not redact these. */
-const FIXED_STREAMS = new Set(['redactions', 'cluster', 'log-format']);
+const IMMUTABLE_STREAMS = new Set(['redactions', 'cluster', 'log-format']);
 /** Each stream of these categories is about one key, link, message or request. */
-const SINGLE_TOPIC = new Set(['certificate', 'openpgp', 'key', 'upload-link', 'webmail-letter', 'approval']);
-/** An interrupted erasure finds the subject's names in these again, and the address in its own stream. */
+const SINGLE_TOPIC_CATEGORIES = new Set([
+  'certificate',
+  'openpgp',
+  'key',
+  'upload-link',
+  'webmail-letter',
+  'approval',
+]);
+/** Stream categories from which a resumed erasure reads the subject's names. */
 const IDENTITY_SOURCES = new Set(['certificate', 'openpgp', 'person', 'people-list']);
 /** The ledger applies this much in one append. */
 const ATOMIC_MAX = { events: 100, bytes: 1024 * 1024 };
@@ -47,14 +60,14 @@ export interface Redaction {
   readonly subject: DataSubject;
   readonly changes: readonly Change[];
   /** What the log must keep. */
-  readonly remains: readonly Remaining[];
+  readonly remains: readonly RemainingData[];
   /** Those of the identity, and subaddresses that have data of their own. */
   readonly otherAddresses: readonly string[];
   /** A stream that cannot be renamed. */
-  readonly tooLong: { readonly category: string; readonly events: number } | null;
+  readonly oversizedStream: { readonly category: string; readonly events: number } | null;
 }
 
-interface Search {
+interface SearchContext {
   readonly models: ReadModels;
   readonly subject: DataSubject;
   readonly data: PersonalData;
@@ -68,7 +81,7 @@ interface Search {
 /** Changes nothing. */
 export async function planRedaction(
   deps: ServiceDeps,
-  identity: FoundIdentity,
+  identity: SubjectIdentity,
   pseudonym: Pseudonym,
   data: PersonalData,
 ): Promise<Redaction> {
@@ -81,7 +94,7 @@ export async function planRedaction(
   const isInUse = (address: string): boolean =>
     memoised(inUse, address, () => belongsToOther(address) || hasOwnData(models, address, deps.nowMs()));
   const subject = new DataSubject(identity, pseudonym, isInUse);
-  const search: Search = {
+  const search: SearchContext = {
     models,
     subject,
     data,
@@ -92,61 +105,65 @@ export async function planRedaction(
   };
   const redactedStreams = new Set<string>();
   let hasNewerData = false;
-  const settings = new Map<string, boolean>();
+  const isStillMentioned = new Map<string, boolean>();
   const changes: Change[] = [];
-  for await (const event of allEvents(deps)) {
+  for await (const event of readAllEvents(deps)) {
     const { stream } = event;
     // A statement must stay verifiable, and never contains an address.
-    if (FIXED_STREAMS.has(stream) || (event.kind === 'AddressErased' && event.schema > 1)) continue;
+    if (IMMUTABLE_STREAMS.has(stream) || (event.kind === 'AddressErased' && event.schema > 1)) continue;
     if (event.redacted !== undefined) redactedStreams.add(stream);
-    const content = redactedContent(event, search);
+    const content = redactContent(event, search);
     if (content === null) continue;
     // During an interruption, a stream that was renamed already may have begun again. Two streams cannot be merged.
     if (content.stream !== stream && redactedStreams.has(content.stream)) {
       hasNewerData = true;
       continue;
     }
-    const isSetting = !isRecord(stream) && streamCategory(stream) !== 'people-list';
+    const isSetting = !isPersonalDataStream(stream) && streamCategory(stream) !== 'people-list';
     const isNamed =
       content.payload !== event.payload ||
       (streamCategory(stream) === 'operator' && subject.isMentionedIn(stream));
-    if (isSetting && isNamed && !settings.has(stream))
-      settings.set(stream, await settingStillMentions(deps, stream, subject));
-    const allowed = settings.get(stream) ? { ...content, payload: event.payload } : content;
+    if (isSetting && isNamed && !isStillMentioned.has(stream))
+      isStillMentioned.set(stream, await settingStillMentions(deps, stream, subject));
+    const effectiveContent = isStillMentioned.get(stream) ? { ...content, payload: event.payload } : content;
     const isSame = (['stream', 'actor', 'reason', 'payload'] as const).every(
-      (name) => allowed[name] === event[name],
+      (name) => effectiveContent[name] === event[name],
     );
-    if (!isSame) changes.push({ event, content: allowed });
+    if (!isSame) changes.push({ event, content: effectiveContent });
   }
   const otherAddresses = [...identity.otherAddresses, ...[...inUse.keys()].filter(isInUse)];
-  const activeStreams = [...settings.keys()].filter((stream) => settings.get(stream));
-  const isRules = (stream: string): boolean => stream.startsWith('policy/rule-book');
-  const toRemaining = (kind: RemainingKind, names: readonly string[], count = names.length): Remaining[] =>
+  const activeStreams = [...isStillMentioned.keys()].filter((stream) => isStillMentioned.get(stream));
+  const isRuleSetStream = (stream: string): boolean => stream.startsWith('policy/rule-book');
+  const toRemaining = (
+    kind: RemainingKind,
+    names: readonly string[],
+    count = names.length,
+  ): RemainingData[] =>
     count === 0 ? [] : [{ kind, count, names: names.map((name) => subject.redactMentions(name, true)) }];
   const remains = [
-    ...toRemaining('shared-key', [], search.keptKeys.difference(data.toRevoke).size),
-    ...toRemaining('external-revocation', [], search.keptKeys.intersection(data.toRevoke).size),
+    ...toRemaining('shared-key', [], search.keptKeys.difference(data.streamsToRevoke).size),
+    ...toRemaining('external-revocation', [], search.keptKeys.intersection(data.streamsToRevoke).size),
     ...toRemaining('directory', [...search.keptLists]),
-    ...toRemaining('rules', [], activeStreams.filter(isRules).length),
+    ...toRemaining('rules', [], activeStreams.filter(isRuleSetStream).length),
     ...toRemaining(
       'settings',
-      activeStreams.filter((stream) => !isRules(stream)),
+      activeStreams.filter((stream) => !isRuleSetStream(stream)),
     ),
     ...toRemaining('other-address', [], otherAddresses.length),
     ...toRemaining('namesake', [], Number(identity.hasNamesake)),
     ...toRemaining('newer-data', [], Number(hasNewerData)),
   ];
-  return { subject, changes, remains, otherAddresses, tooLong: await findOversizedStream(changes) };
+  return { subject, changes, remains, otherAddresses, oversizedStream: await findOversizedStream(changes) };
 }
 
-const sizeOf = (changes: readonly Change[]): number =>
-  changes.reduce((sum, { event }) => sum + event.payload.length + 1024, 0);
+const estimateBytes = (changes: readonly Change[]): number =>
+  changes.reduce((sum, { event }) => sum + event.payload.length + EVENT_OVERHEAD_BYTES, 0);
 
-async function findOversizedStream(changes: readonly Change[]): Promise<Redaction['tooLong']> {
+async function findOversizedStream(changes: readonly Change[]): Promise<Redaction['oversizedStream']> {
   const renamed = changes.filter(({ event, content }) => content.stream !== event.stream);
   for (const [stream, streamChanges] of Map.groupBy(renamed, ({ event }) => event.stream)) {
     const oversized = { category: streamCategory(stream), events: streamChanges.length };
-    if (streamChanges.length > RENAMED_MAX.events || sizeOf(streamChanges) > RENAMED_MAX.callBytes)
+    if (streamChanges.length > RENAMED_MAX.events || estimateBytes(streamChanges) > RENAMED_MAX.callBytes)
       return oversized;
     let bytes = 0;
     for (const [index, { event, content }] of streamChanges.entries()) {
@@ -158,15 +175,15 @@ async function findOversizedStream(changes: readonly Change[]): Promise<Redactio
   return null;
 }
 
-async function* allEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> {
+async function* readAllEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> {
   for (let from = 1n; ; ) {
     const events = await ledger.read(from, PAGE_EVENTS);
-    let yieldAtMs = performance.now() + SLICE_MS;
+    let yieldAtMs = performance.now() + TIME_SLICE_MS;
     for (const event of events) {
       yield event;
       if (performance.now() < yieldAtMs) continue;
       await yieldToOthers();
-      yieldAtMs = performance.now() + SLICE_MS;
+      yieldAtMs = performance.now() + TIME_SLICE_MS;
     }
     if (events.length < PAGE_EVENTS) return;
     from += BigInt(PAGE_EVENTS);
@@ -188,7 +205,7 @@ function testedAttributes({ policy, organisations }: ReadModels): Set<string> {
 }
 
 /** Null if the event cannot concern the data subject. An unchanged payload is the same object. */
-function redactedContent(event: StoredEvent, search: Search): RedactedContent | null {
+function redactContent(event: StoredEvent, search: SearchContext): RedactedContent | null {
   const { subject, subjectStreams } = search;
   const { position, redacted, stream, actor, reason } = event;
   const json = Buffer.from(
@@ -203,24 +220,24 @@ function redactedContent(event: StoredEvent, search: Search): RedactedContent | 
   const hasAddress = (value: unknown): boolean => someString(value, (text) => subject.hasAddressIn(text));
   // The reason for importing a list is about all of its entries.
   const isInPayload = category !== 'people-list' && hasAddress(payload);
-  if (isInPayload && SINGLE_TOPIC.has(category)) subjectStreams.add(stream);
+  if (isInPayload && SINGLE_TOPIC_CATEGORIES.has(category)) subjectStreams.add(stream);
   const isAboutSubject = isKnown || isInPayload || hasAddress([stream, actor, reason]);
-  const after = redactedPayload(event, payload, search, { isInPayload, isAboutSubject });
-  const bytes = after === payload ? event.payload : canonicalJson(after);
+  const redactedFields = redactPayload(event, payload, search, { isInPayload, isAboutSubject });
+  const bytes = redactedFields === payload ? event.payload : canonicalJson(redactedFields);
   return {
     position,
     ...(redacted !== undefined && { redacted }),
-    stream: isRecord(stream) ? subject.redactAddresses(stream) : stream,
+    stream: isPersonalDataStream(stream) ? subject.redactAddresses(stream) : stream,
     actor: /^(?:partner|sender)\//.test(actor) ? subject.redactAddresses(actor) : actor,
     reason: subject.redactMentions(reason, isAboutSubject),
     payload: Buffer.compare(bytes, event.payload) === 0 ? event.payload : bytes,
   };
 }
 
-function redactedPayload(
+function redactPayload(
   { stream, kind }: StoredEvent,
   payload: Payload,
-  search: Search,
+  search: SearchContext,
   { isInPayload, isAboutSubject }: { readonly isInPayload: boolean; readonly isAboutSubject: boolean },
 ): object {
   const { subject, data, models } = search;
@@ -237,12 +254,13 @@ function redactedPayload(
     if (!isComplete) search.keptLists.add(models.directory.list(id)?.name ?? id);
     return part;
   }
-  if (!isRecord(stream)) return mapStrings(payload, (text) => subject.redactUnambiguousMentions(text));
+  if (!isPersonalDataStream(stream))
+    return mapStrings(payload, (text) => subject.redactUnambiguousMentions(text));
   const isLiveKey =
     category === 'key' && models.ownKeys.get(id) !== null && !data.erasable['private-key']?.includes(id);
   if (isLiveKey) return payload;
   const isKey = category === 'certificate' || category === 'openpgp';
-  if (isKey && isInPayload && (data.toRevoke.has(stream) || staysInUse(category, id, search))) {
+  if (isKey && isInPayload && (data.streamsToRevoke.has(stream) || staysInUse(category, id, search))) {
     search.keptKeys.add(stream);
     return payload;
   }
@@ -251,7 +269,7 @@ function redactedPayload(
 }
 
 /** Whether a certificate or key that names the data subject is still needed with its contents. */
-function staysInUse(category: string, id: string, { models, data, subject }: Search): boolean {
+function staysInUse(category: string, id: string, { models, data, subject }: SearchContext): boolean {
   const { erasable, blockedStreams } = data;
   const erasedIds = [erasable.certificate, erasable['own-certificate'], erasable['openpgp-key']].flat();
   if (erasedIds.includes(id) || blockedStreams.includes(`${category}/${id}`)) return false;
@@ -276,7 +294,7 @@ export async function applyRedaction(
       for (const change of call) contents.push(await withMovedPassword(deps, change, subject));
       last = (await ledger.redact(contents, { actor: actor.actor, atMs: deps.nowMs() })) ?? last;
     }
-    if (last !== null) await feed.reached(last);
+    if (last !== null) await feed.waitForPosition(last);
     return true;
   } catch (error) {
     if (errorCode(error) === 'version-conflict') return false;
@@ -286,9 +304,14 @@ export async function applyRedaction(
 
 /** Each call makes every process rebuild its read models, so there are as few as an interruption allows. */
 function splitIntoCalls(changes: readonly Change[]): Change[][] {
-  if (changes.length <= ATOMIC_MAX.events && sizeOf(changes) <= ATOMIC_MAX.bytes) return [[...changes]];
-  const redactionPhase = ({ event: { stream } }: Change): number =>
-    streamCategory(stream) === 'erasure' ? 2 : Number(IDENTITY_SOURCES.has(streamCategory(stream)));
+  if (changes.length <= ATOMIC_MAX.events && estimateBytes(changes) <= ATOMIC_MAX.bytes)
+    return [[...changes]];
+  // The streams that an interrupted erasure needs in order to resume are redacted last.
+  const redactionPhase = ({ event: { stream } }: Change): number => {
+    const category = streamCategory(stream);
+    if (category === 'erasure') return 2;
+    return IDENTITY_SOURCES.has(category) ? 1 : 0;
+  };
   return [0, 1, 2].flatMap((phase) => {
     // A stream is renamed in one call.
     const units = Map.groupBy(
@@ -302,7 +325,7 @@ function splitIntoCalls(changes: readonly Change[]): Change[][] {
         calls.push([]);
         bytes = 0;
       }
-      bytes += sizeOf(unit);
+      bytes += estimateBytes(unit);
       for (const change of unit) calls.at(-1)!.push(change);
     }
     return calls;

@@ -10,7 +10,7 @@ const time = z.number().int().min(0).max(8_640_000_000_000_000);
 
 export const delegatesRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.deputies.list(),
+    ctx.services.delegates.list(),
   ),
 
   appoint: change({
@@ -18,7 +18,7 @@ export const delegatesRouter = router({
     scope: 'organisation',
     discloses: 'nothing',
     exposes: exposure<AppointRequest>('appoint-delegate', {
-      shows: (request, { deputies: delegates }, actor) => delegates.describe(request, actor),
+      describe: (request, { delegates }, actor) => delegates.describe(request, actor),
     }),
   })
     .input(
@@ -33,9 +33,9 @@ export const delegatesRouter = router({
         reason,
       }),
     )
-    .mutation(forwardTo((services) => services.deputies.appoint)),
+    .mutation(forwardTo((services) => services.delegates.appoint)),
 
   dismiss: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((services) => services.deputies.dismiss)),
+    .mutation(forwardTo((services) => services.delegates.dismiss)),
 });

@@ -27,6 +27,7 @@ export interface DelegateRow {
   readonly untilMs: number;
   /** Whether the absent user also receives the mail. */
   readonly keepsMail: boolean;
+  /** Whether the delegate also receives messages that are marked as private. */
   readonly withPrivate: boolean;
   /** Whether the period has started. */
   readonly isActive: boolean;
@@ -44,7 +45,7 @@ export function delegatesService(deps: ServiceDeps) {
     throw new AdminRefusal('not-allowed', 'users.addressOutside', { address });
   };
   /** Operators have no address, so this goes by their sign-in name and full name. */
-  function isOperatorsAddress(address: string, actor: Actor): boolean {
+  function isActorOwnAddress(address: string, actor: Actor): boolean {
     const operator = models.operators.get(accountableActor(actor.actor).replace(/^operator\//, ''));
     if (!operator || accountableActor(actor.actor) === 'cli') return false;
     const key = addressKey(address);
@@ -65,7 +66,7 @@ export function delegatesService(deps: ServiceDeps) {
     const delegate = parseInternalAddress(names.deputy);
     if (models.users.findOrganisation(address) !== models.users.findOrganisation(delegate))
       throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
-    if (isOperatorsAddress(delegate, actor))
+    if (isActorOwnAddress(delegate, actor))
       throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: delegate });
     const delegation = { address, deputy: delegate, from: fromMs, until: untilMs, keepsMail, withPrivate };
     if (formsCycle(delegation, (absentUser) => models.delegations.get(absentUser)))
@@ -122,10 +123,10 @@ export function delegatesService(deps: ServiceDeps) {
       if (isUnchanged) return;
       const formatLocalDay = (ms: number): string =>
         formatDay(ms, getAddressLanguage(models, address), resolveTimeZone(deps.settings));
-      const facts = { delegate, from: formatLocalDay(from), until: formatLocalDay(until - 1) };
+      const params = { delegate, from: formatLocalDay(from), until: formatLocalDay(until - 1) };
       await notifyUser(
         deps,
-        { to: address, what: withPrivate ? 'privateDelegate' : 'delegate', facts },
+        { to: address, kind: withPrivate ? 'privateDelegate' : 'delegate', params },
         actor,
       );
     },

@@ -39,6 +39,7 @@ export interface ExternalUserRow {
 interface ExternalUsersRequest extends PageRequest {
   /** What the caller may read. An address known only from another source is omitted. */
   readonly sources: readonly ExternalSource[];
+  /** Lists only the users that have an entry in this source. */
   readonly having: ExternalSource | null;
 }
 
@@ -48,7 +49,7 @@ function* holderAddresses(models: ReadModels, source: Exclude<ExternalSource, 'w
   if (source === 'pdf') {
     for (const { recipient } of pdf.pairs()) yield recipient;
     for (const { sender, recipient } of pdf.openInvitations())
-      if (pdf.pair(sender, recipient).passwords.length === 0) yield recipient;
+      if (pdf.getPair(sender, recipient).passwords.length === 0) yield recipient;
     return;
   }
   for (const record of source === 'smime' ? certificates.all() : partnerKeys.all()) {
@@ -67,7 +68,7 @@ export function externalUsersService(deps: ServiceDeps) {
     /** Sorted by address unless the request says otherwise. */
     async list({ sources, having, ...request }: ExternalUsersRequest): Promise<Page<ExternalUserRow>> {
       const initialCount = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
-      const empty = {
+      const emptyCounts = {
         smime: initialCount('smime'),
         openpgp: initialCount('openpgp'),
         pdf: initialCount('pdf'),
@@ -76,7 +77,7 @@ export function externalUsersService(deps: ServiceDeps) {
       const rows = new Map<string, { -readonly [Field in keyof ExternalUserRow]: ExternalUserRow[Field] }>();
       const getOrCreateRow = (text: string) => {
         const address = addressKey(text);
-        return memoised(rows, address, () => ({ address, ...empty }));
+        return memoised(rows, address, () => ({ address, ...emptyCounts }));
       };
       for (const source of sources) {
         if (source === 'webmail') {

@@ -50,13 +50,17 @@ interface Listings {
 const NO_ADDRESSES: readonly string[] = [];
 
 /** Every search needs the groups of all users. The key is replaced whenever a list changes. */
-const listings = new WeakMap<DirectoryNames, Listings>();
+const listingsCache = new WeakMap<DirectoryNames, Listings>();
 
 function getListings({ directory, listOrganisations: { version } }: UserModels): Listings {
   const names = directory.names();
-  if (listings.get(names)?.visibilityVersion !== version)
-    listings.set(names, { visibilityVersion: version, symbols: createSymbolTable(), byAddress: new Map() });
-  return listings.get(names)!;
+  if (listingsCache.get(names)?.visibilityVersion !== version)
+    listingsCache.set(names, {
+      visibilityVersion: version,
+      symbols: createSymbolTable(),
+      byAddress: new Map(),
+    });
+  return listingsCache.get(names)!;
 }
 
 function getListing(models: UserModels, { symbols, byAddress }: Listings, address: string): Listing {
@@ -66,20 +70,20 @@ function getListing(models: UserModels, { symbols, byAddress }: Listings, addres
   if (cached && cached.organisation === organisation) return cached;
   const isVisible = organisation === null ? undefined : visibleLists(models, organisation, address);
   const { attributes, groups } = directory.getUserFacts([address], isVisible);
-  const others = new Set(directory.listAddresses(address).map(addressKey));
-  others.delete(address);
+  const otherAddresses = new Set(directory.listAddresses(address).map(addressKey));
+  otherAddresses.delete(address);
   const listing = {
     organisation,
     name: directory.getDisplayName(address),
     department: attributes.department?.join(', ') || null,
-    otherAddresses: others.size > 0 ? [...others] : NO_ADDRESSES,
+    otherAddresses: otherAddresses.size > 0 ? [...otherAddresses] : NO_ADDRESSES,
     groups: symbols.encode(groups),
   };
   byAddress.set(address, listing);
   return listing;
 }
 
-function userState({ users }: UserModels, address: string): UserSummary['state'] {
+function getUserState({ users }: UserModels, address: string): UserSummary['state'] {
   const { status } = users.getState(address);
   if (status !== 'absent') return status === 'enrolled' ? 'active' : 'removed';
   return users.mayHaveSeat(address) ? 'on-demand' : 'inactive';
@@ -97,7 +101,7 @@ export function buildUserSummary(models: UserModels, address: string): UserSumma
     name: user?.name || name,
     department,
     groups: cache.symbols.decode(groups),
-    state: userState(models, key),
+    state: getUserState(models, key),
     keys: [...(user?.smime ? (['smime'] as const) : []), ...(user?.openPgp ? (['openpgp'] as const) : [])],
   };
 }
@@ -106,7 +110,9 @@ export function buildUserSummary(models: UserModels, address: string): UserSumma
 const addressCache = new WeakMap<UserModels, { revision: bigint; addresses: Promise<readonly string[]> }>();
 
 /** The address under which each user is shown, sorted. */
-export function userAddresses(models: UserModels & Pick<ReadModels, 'revision'>): Promise<readonly string[]> {
+export function listUserAddresses(
+  models: UserModels & Pick<ReadModels, 'revision'>,
+): Promise<readonly string[]> {
   const cached = addressCache.get(models);
   if (cached && cached.revision === models.revision) return cached.addresses;
   const addresses = listUsers(models);
@@ -121,7 +127,7 @@ async function listUsers(models: UserModels): Promise<string[]> {
   const addressesByUser = (address: string): Map<string, string> =>
     memoised(byOrganisation, users.findOrganisation(address), () => new Map());
   const toUserKey = (address: string): string => directory.findPrimaryAddress(address) ?? addressKey(address);
-  const seatHolders = Array.from(users.people(), ({ address }) => address);
+  const seatHolders = Array.from(users.listEnrolledUsers(), ({ address }) => address);
   await forEachYielding(seatHolders, (address) => {
     if (parseDomainKeysAddress(address) !== null) return;
     const displayed = addressesByUser(address);

@@ -28,7 +28,7 @@ const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, FIELD_MESSAGES.doma
 export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject(pageInput('address', 'name', 'sinceMs')))
-    .query(({ ctx, input }) => ctx.services.people.list(input)),
+    .query(({ ctx, input }) => ctx.services.users.list(input)),
 
   search: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
@@ -37,16 +37,16 @@ export const usersRouter = router({
         state: z.enum(USER_STATES).nullable().default(null),
       }),
     )
-    .query(({ ctx, input }) => ctx.services.people.search(input)),
+    .query(({ ctx, input }) => ctx.services.users.search(input)),
 
   get: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address: line(ADDRESS_CHARS_MAX) }))
-    .query(({ ctx, input }) => ctx.services.people.get(input)),
+    .query(({ ctx, input }) => ctx.services.users.get(input)),
 
   /** Open to every role, because any page may link to an address. */
   locate: read({ access: 'people', roles: 'all', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ name: line(ADDRESS_CHARS_MAX) }))
-    .query(({ ctx, input }) => ctx.services.people.locate(input)),
+    .query(({ ctx, input }) => ctx.services.users.locate(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(
@@ -56,7 +56,7 @@ export const usersRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((services) => services.people.enroll)),
+    .mutation(forwardTo((services) => services.users.enroll)),
 
   /** `directory.import` for seats only, without a preview or a column mapping. */
   enrollList: change({
@@ -78,7 +78,7 @@ export const usersRouter = router({
 
   withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((services) => services.people.withdraw)),
+    .mutation(forwardTo((services) => services.users.withdraw)),
 
   domains: read({
     access: 'mail-flow',
@@ -87,7 +87,7 @@ export const usersRouter = router({
     scope: 'organisation',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.services.people.domains()),
+  }).query(({ ctx }) => ctx.services.users.domains()),
 
   addDomain: change({
     access: 'mail-flow',
@@ -96,19 +96,19 @@ export const usersRouter = router({
     exposes: 'change-mail-flow',
   })
     .input(z.strictObject({ domain, organisation: organisationName.optional(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.people.addDomain)),
+    .mutation(forwardTo((services) => services.users.addDomain)),
 
   setDomainLanguage: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, language: z.enum(['en', 'de', 'nl', 'fr']), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.people.setDomainLanguage)),
+    .mutation(forwardTo((services) => services.users.setDomainLanguage)),
 
   setRecipientCheck: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, check: z.enum(RECIPIENT_CHECKS), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.people.setRecipientCheck)),
+    .mutation(forwardTo((services) => services.users.setRecipientCheck)),
 
   setPublished: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, published: z.boolean(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.people.setPublished)),
+    .mutation(forwardTo((services) => services.users.setPublished)),
 
   removeDomain: change({
     access: 'mail-flow',
@@ -117,5 +117,5 @@ export const usersRouter = router({
     exposes: 'change-mail-flow',
   })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((services) => services.people.removeDomain)),
+    .mutation(forwardTo((services) => services.users.removeDomain)),
 });

@@ -23,7 +23,7 @@ import {
 import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { parseAddressInput, parseDomainInput } from './parse-address.ts';
-import { buildUserSummary, type UserSummary, userAddresses } from './user-summaries.ts';
+import { buildUserSummary, listUserAddresses, type UserSummary } from './user-summaries.ts';
 
 export interface UserRow {
   readonly address: string;
@@ -99,7 +99,7 @@ export function usersService(deps: ServiceDeps) {
   }
   return {
     async list(request: PageRequest): Promise<Page<UserRow>> {
-      const rows = [...models.users.people()]
+      const rows = [...models.users.listEnrolledUsers()]
         .filter((user) => matchesSearch(request.search, user.address, user.name))
         .sort((a, b) => (a.address < b.address ? -1 : 1))
         .map((user) => ({
@@ -115,7 +115,7 @@ export function usersService(deps: ServiceDeps) {
     /** Unlike `list`, merges a user's addresses into one row, and includes users known only from a directory. */
     async search(request: UserSearch): Promise<Page<UserSummary>> {
       const { search, state, order, isInScope = () => true } = request;
-      const addresses = (await userAddresses(models)).filter(isInScope);
+      const addresses = (await listUserAddresses(models)).filter(isInScope);
       // Opening the page must not wait for the groups of every user.
       const isUnfiltered = search === '' && state === null && order === undefined;
       const page = isUnfiltered
@@ -133,6 +133,7 @@ export function usersService(deps: ServiceDeps) {
       const parsed = parseMailbox(name);
       const domain = parsed.ok ? domainOf(parsed.address.text) : canonicalDomain(name);
       if (domain === null) return null;
+      // The lookup takes an address; only its domain matters.
       const isInternal = models.users.findOrganisation(`x@${domain}`) !== null;
       return { name: parsed.ok ? parsed.address.text : domain, domain, isOurs: isInternal };
     },
@@ -156,7 +157,7 @@ export function usersService(deps: ServiceDeps) {
       await perform(deps, userDecider, userStream(canonical), { type: 'RemovePerson' }, actor);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
-      const usersByDomain = Map.groupBy(models.users.people(), ({ address }) =>
+      const usersByDomain = Map.groupBy(models.users.listEnrolledUsers(), ({ address }) =>
         domainOf(address).toLowerCase(),
       );
       return [...models.users.domains()].map(

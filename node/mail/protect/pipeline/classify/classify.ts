@@ -12,7 +12,7 @@ import { planMessage } from '../plan/decide.ts';
 import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
 import { findKeys } from './find-keys.ts';
-import { type Classified, classify, keysToFind } from './gather-facts.ts';
+import { type Classified, classify, listMissingKeys } from './gather-facts.ts';
 
 /** Also searches for recipient keys that a rule needs and that are not known yet. */
 export async function classifyWithKeys(
@@ -20,20 +20,20 @@ export async function classifyWithKeys(
   requestFacts: RequestFacts<PolicySnapshot>,
   { callMain, settings }: PipelinePorts,
 ): Promise<Classified<PolicySnapshot>> {
-  const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('people', { addresses });
+  const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('lookUpUsers', { addresses });
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
-  const requestInOrder: typeof requestFacts = (request) =>
+  const requestFactsInOrder: typeof requestFacts = (request) =>
     requestFacts({ ...request, spoolId: parsed.header.spoolId });
-  const initial = await classify(parsed, requestInOrder, lookUpUsers, documents);
+  const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents);
   const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(initial.mail))
     waitForDirectory(planMessage(initial.mail, getRuleSet), parsed.header.session.receivedAtMs, Date.now());
-  let neededKeys = keysToFind(initial.mail, getRuleSet);
+  let neededKeys = listMissingKeys(initial.mail, getRuleSet);
   // No key server is queried for a rule that the content rules out. The stage `plan` reuses the result of the search.
   if (neededKeys.size > 0 && !initial.mail.facts.isEncrypted) {
     const searched = await withRequiredContent(initial.mail, getRuleSet, callMain);
-    if (searched !== initial.mail) neededKeys = keysToFind(searched, getRuleSet);
+    if (searched !== initial.mail) neededKeys = listMissingKeys(searched, getRuleSet);
   }
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const messageRef = { spoolId: parsed.header.spoolId, messageId };
@@ -42,7 +42,7 @@ export async function classifyWithKeys(
     messageRef,
     Date.now(),
     callMain,
-    initial.facts.clockDoubt !== undefined,
+    initial.facts.clockUncertainty !== undefined,
   );
   const current = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers, documents) : initial;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';

@@ -37,7 +37,7 @@ export async function findKeys(
   messageRef: MessageRef,
   atMs: number,
   callMain: CallMain,
-  isClockInDoubt = false,
+  isClockUncertain = false,
 ): Promise<SearchResult> {
   const failed = new Map<string, FailedLookup>();
   const searches = [...neededKeys].map(async ([address, methods]) => {
@@ -47,7 +47,9 @@ export async function findKeys(
     for (const source of sources) {
       const remainingMs = Math.ceil(deadlineMs - performance.now());
       const response =
-        remainingMs > 0 ? await callMain('askKeySource', { source, address, withinMs: remainingMs }) : null;
+        remainingMs > 0
+          ? await callMain('queryKeySource', { source, address, timeoutMs: remainingMs })
+          : null;
       if (response?.kind !== 'answered') {
         errors.push(`${source}: ${response?.reason ?? 'not queried in time'}`);
         continue;
@@ -59,11 +61,11 @@ export async function findKeys(
         (methods.includes('openpgp') && isDamaged) ||
         (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
       const problem =
-        response.incomplete ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
+        response.incompleteReason ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
       const foundKeys = { address, source, mail: messageRef, certificates: readable, openPgp: keys, problem };
-      const { possible } = await callMain('foundKeys', foundKeys);
-      if (possible.some((method) => methods.includes(method))) return true;
-      if (isClockInDoubt && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
+      const { availableMethods } = await callMain('foundKeys', foundKeys);
+      if (availableMethods.some((method) => methods.includes(method))) return true;
+      if (isClockUncertain && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
       if (problem) errors.push(`${source}: ${problem}`);
     }
     if (errors.length > 0)

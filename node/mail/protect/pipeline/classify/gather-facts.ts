@@ -113,14 +113,16 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     }
     const mayUseDomainKey = (address: string): boolean =>
       recipientFacts.get(address)?.mayUseDomainKey === true && !allowedMethods.has(address);
-    const needed = [...recipientFacts.keys()].some(mayUseDomainKey) ? keysToFind(classified, getRuleSet) : [];
+    const needed = [...recipientFacts.keys()].some(mayUseDomainKey)
+      ? listMissingKeys(classified, getRuleSet)
+      : [];
     const needingDomainKey = [...needed].filter(([address]) => mayUseDomainKey(address));
     if (needingDomainKey.length > 0) {
       for (const [address, methods] of needingDomainKey) allowedMethods.set(address, methods);
       continue;
     }
     const files = inspected === repaired ? classified.facts.attachments : listFilesAndContainers(repaired);
-    const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
+    const hidden = repaired === parsed ? [] : listEncodedMultiparts(entity);
     const attachments = [...files, ...hidden];
     const isCalendar = classified.facts.isCalendar && hidden.length === 0;
     // Keep the original bytes, so that an untouched message leaves unmodified.
@@ -135,7 +137,7 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
 }
 
 /** MIME repair turns these into text, but some clients decode them and show their files. */
-const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
+const listEncodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
   [...walkEntities(root)]
     .filter(({ defects }) => defects.includes('encoded-composite') && defects.includes('no-parts'))
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
@@ -159,7 +161,7 @@ function collectAddresses(
 }
 
 /** The recipients whose missing keys would affect the decision, with the relevant methods. */
-export function keysToFind(
+export function listMissingKeys(
   message: ClassifiedMail,
   getRuleSet: RuleSetLookup,
 ): Map<string, readonly SignMethod[]> {

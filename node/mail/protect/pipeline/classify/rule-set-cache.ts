@@ -36,7 +36,7 @@ export function createRuleSetCache(
       facts.newRuleSets.map((sentRuleSet) => [sentRuleSet.position, toPolicySnapshot(sentRuleSet)]),
     );
     if (sent.size > 0) latest = mergeNewer(latest, sent);
-    const policyAt = (position: string): PolicySnapshot => {
+    const getPolicyAt = (position: string): PolicySnapshot => {
       const snapshot = sent.get(position) ?? cached.get(position);
       if (!snapshot) throw new Error('facts and rule set are from different log positions');
       return snapshot;
@@ -46,8 +46,8 @@ export function createRuleSetCache(
     );
     return {
       facts,
-      policy: policyAt(facts.ruleSetRef.position),
-      getPolicy: (recipient) => policyAt(positions.get(recipient) ?? facts.ruleSetRef.position),
+      policy: getPolicyAt(facts.ruleSetRef.position),
+      getPolicy: (recipient) => getPolicyAt(positions.get(recipient) ?? facts.ruleSetRef.position),
     };
   };
 }

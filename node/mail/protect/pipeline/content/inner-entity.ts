@@ -4,7 +4,7 @@ import { prepareForSigning, type SigningPurpose } from '#domain/formats/mime/can
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/headers/header-protection.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 
 export interface InnerEntity {
   /** The outer header fields, each terminated by CRLF. */
@@ -17,7 +17,7 @@ export interface InnerEntity {
 }
 
 export function buildInnerEntity(
-  version: Version,
+  version: MessageVersion,
   purpose: SigningPurpose,
   encrypts: boolean,
   policy: HeaderPolicy,

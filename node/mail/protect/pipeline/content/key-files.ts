@@ -10,7 +10,7 @@ import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { requiredKeyKinds } from '#domain/policy/planning/plan-keys.ts';
-import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { KeyFiles } from '../contracts/rewritten-mail.ts';
@@ -30,7 +30,7 @@ export async function buildKeyFiles(
   const bundle = (): SmallFile => ({
     name: `SMIME_${toFileName(author)}.p7b`,
     mediaType: 'application/x-pkcs7-certificates',
-    octets: certificatesOnly(certificates),
+    octets: encodeCertificatesOnly(certificates),
   });
   return {
     smime: certificates.length === 0 ? [] : [bundle()],

@@ -7,8 +7,8 @@ import { getFileName, isWinmail } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { isAlreadyUnpacked, unpackWinmail } from '#domain/formats/tnef/unpack-winmail.ts';
-import type { Version } from '#domain/mail/stages.ts';
-import { collectAttachmentFacts } from '#domain/mail/structure/carried-files.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
+import { collectAttachmentFacts } from '#domain/mail/structure/attachment-facts.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
 import type { UnpackWinmail } from '#domain/policy/rules/rule-set.ts';
@@ -45,9 +45,11 @@ export function unpackForDelivery(mail: MailContent): Pick<UnpackResult, 'mail' 
 }
 
 /** Also unpacks inside signatures, which the recipient of a PDF cannot verify anyway. */
-export function unpackForPdf(version: MailContent & Pick<Version, 'unpacked'>): MailContent {
+export function unpackForPdf(version: MailContent & Pick<MessageVersion, 'isWinmailUnpacked'>): MailContent {
   const { octets, entity } = version;
-  return version.unpacked || isAlreadyUnpacked(entity) ? { octets, entity } : unpack(version, true).mail;
+  return version.isWinmailUnpacked || isAlreadyUnpacked(entity)
+    ? { octets, entity }
+    : unpack(version, true).mail;
 }
 
 function unpack({ octets, entity }: MailContent, insideSignatures: boolean): UnpackResult {
@@ -62,8 +64,8 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
   const parsed = parseContent(result.octets);
   if (!parsed)
     return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
-  const { outlookOnly, notes, hasUnread } = result;
-  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread };
+  const { outlookOnly, notes, hasUnreadable } = result;
+  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread: hasUnreadable };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
@@ -94,7 +96,7 @@ export function listFilesAndContainers(packed: MailContent): MailFacts['attachme
 interface CopyContext {
   readonly copy: Copy;
   /** The message is incoming. */
-  readonly outside: boolean;
+  readonly isIncoming: boolean;
   /** All recipients are our own users. */
   readonly allRecipientsInternal: boolean;
   readonly setting: UnpackWinmail | undefined;
@@ -102,22 +104,23 @@ interface CopyContext {
 
 /** Unpacks a copy for delivery, before it is signed. */
 export function unpackCopy(
-  version: Version,
-  { copy, outside, allRecipientsInternal, setting }: CopyContext,
-): Version {
-  if (copy.untouched || version.unpacked || setting === 'never' || !hasWinmail(version)) return version;
+  version: MessageVersion,
+  { copy, isIncoming, allRecipientsInternal, setting }: CopyContext,
+): MessageVersion {
+  if (copy.untouched || version.isWinmailUnpacked || setting === 'never' || !hasWinmail(version))
+    return version;
   const { sign } = copy.protection;
   const encrypt = contentEncryption(copy.protection.encrypt);
   const isChanged =
     sign !== null || encrypt !== null || copy.linksFiles || version.opened || setting === 'always';
   // Internal mail is left alone, because Outlook reads its own format.
-  if (!isChanged && !outside && allRecipientsInternal) return version;
+  if (!isChanged && !isIncoming && allRecipientsInternal) return version;
   if (!isChanged && firstValue(version.entity.header, 'dkim-signature') !== null)
     return { ...version, notes: ['winmail.dat was not unpacked: unpacking would break the DKIM signature'] };
   const { mail, notes } = unpackForDelivery(version);
   const wasUnpacked = mail.entity !== version.entity;
   const allNotes = [...(version.notes ?? []), ...notes];
-  return { ...version, ...mail, notes: allNotes, ...(wasUnpacked && { unpacked: true }) };
+  return { ...version, ...mail, notes: allNotes, ...(wasUnpacked && { isWinmailUnpacked: true }) };
 }
 
 export const hasWinmail = ({ entity }: MailContent): boolean => [...walkEntities(entity)].some(isWinmail);

@@ -48,8 +48,8 @@ function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
 }
 
 /**
- * Only to one of our users, and only a message that was never encrypted and was not to be, for any recipient. The copy of a
- * message from outside carries this gateway's status, which its sender must not get.
+ * A bounce may include the content only if it goes to one of our users, and the message was neither received nor planned
+ * as encrypted for any recipient. An incoming message carries this gateway's status, which its sender must not get.
  */
 function canReturnContent(message: ProtectedMail, { copy, plannedFor }: OutgoingMail): boolean {
   const { envelope, session } = message.header;

@@ -36,9 +36,9 @@ export interface PipelineSettings {
   readonly hostname: string;
   readonly timeZone?: string | undefined;
   /** The listeners that receive mail, including its status, from another of our gateways. */
-  readonly afterGateway: readonly string[];
+  readonly upstreamGatewayListeners: readonly string[];
   /** Whether the `render` process prints HTML for PDFs. */
-  readonly render: boolean;
+  readonly isRendererEnabled: boolean;
   /** Loaded in each worker before its first message. */
   readonly extensions?: ExtensionSettings;
   /** Whether internal hosts are removed from the Received fields of outgoing mail. */
@@ -74,7 +74,7 @@ export interface PipelinePorts {
 }
 
 /** Distinguishes the runs that replace a queued copy, after failed TLS or a takeover. Empty for any other run. */
-export function runIdParts({
+export function getRunIdParts({
   tlsFailure,
   tlsRetries = 0,
   redecisions,
@@ -88,11 +88,11 @@ export function runIdParts({
 }
 
 /** The Message-ID of a notice about a message. It is stable across retries, so that mail clients suppress duplicates. */
-export function noticeId(
+export function buildNoticeMessageId(
   { header }: Pick<ReceivedMail, 'header'>,
   keys: readonly string[],
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {
-  const digest = hash('sha256', [header.spoolId, ...keys, ...runIdParts(header)].join('|'));
+  const digest = hash('sha256', [header.spoolId, ...keys, ...getRunIdParts(header)].join('|'));
   return `<${digest.slice(0, 32)}@${settings.hostname}>`;
 }

@@ -114,9 +114,9 @@ export const emptyReport = (spoolId: string, sender: string | null, sizeBytes: n
 
 export interface RecipientResult {
   /** Set if the message is quarantined for this recipient. */
-  readonly held: QuarantinedRecipient | undefined;
+  readonly quarantined: QuarantinedRecipient | undefined;
   /** Set if it is bounced. */
-  readonly returned: BouncedRecipient | undefined;
+  readonly bounced: BouncedRecipient | undefined;
   /** The copies planned for this recipient, in order. */
   readonly copies: readonly OutgoingMail[];
 }
@@ -132,8 +132,8 @@ export function indexRecipientResults(
     for (const address of new Set(copy.plannedFor))
       copies.set(address, [...(copies.get(address) ?? []), copy]);
   return (address) => ({
-    held: quarantined.get(address)?.[0],
-    returned: bounced.get(address)?.[0],
+    quarantined: quarantined.get(address)?.[0],
+    bounced: bounced.get(address)?.[0],
     copies: copies.get(address) ?? [],
   });
 }

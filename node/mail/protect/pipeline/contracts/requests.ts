@@ -60,9 +60,9 @@ import type { Call } from '#node/platform/ipc/port.ts';
 import type { TopicQuery } from '#node/storage/trace/sent-messages.ts';
 import type { FirstUseOffer, FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
-/** Whether an alert is sent (`tell`), suppressed (`silent`), or sent as the last one before a pause. */
+/** Whether an alert is sent (`send`), suppressed (`silent`), or sent as the last one before a pause. */
 export type AlertQuota =
-  | { readonly kind: 'tell' | 'silent' }
+  | { readonly kind: 'send' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
 
 /** Whether the sender is one of our users, and enrolled. */
@@ -108,10 +108,10 @@ export interface RecipientKeys {
   readonly enrolled: boolean;
   /** The sender belongs to another organisation in this cluster, and so is external to this recipient. */
   readonly isSenderInOtherOrganisation?: boolean;
-  /** Replaces the message's `senderPerson`, which is that of another recipient's organisation. */
-  readonly senderPerson?: UserFacts;
+  /** Replaces the message's `senderUser`, which is that of another recipient's organisation. */
+  readonly senderUser?: UserFacts;
   /** Attributes and groups from the user directory. */
-  readonly person: UserFacts;
+  readonly user: UserFacts;
   /** The address belongs to an organisation in this cluster other than the one whose rules apply. */
   readonly comesBack?: boolean;
   /** The certificate to encrypt to. Its path, validity period, usage and revocation status have been checked. */
@@ -133,7 +133,7 @@ export interface RecipientKeys {
   readonly noOpenPgpKeyReason: Reason;
   /** The keys in an internal user's own mail client; absent for external recipients. */
   readonly client?: ClientKeys | undefined;
-  /** Set while the recipient's mail goes to delegates. */
+  /** Set while the recipient's mail goes to delegates (`readers`). `alone`: only they get it. */
   readonly absent?:
     | { readonly readers: readonly (RecipientKeys & ActiveDelegate)[]; readonly alone: boolean }
     | undefined;
@@ -182,7 +182,7 @@ export interface FactsResponse {
   /** Changes whenever cached certificate validation results may have become stale. */
   readonly validationRevision: string;
   /** Absent while the gateway's clock is trusted. */
-  readonly clockDoubt?: ClockUncertainty;
+  readonly clockUncertainty?: ClockUncertainty;
   /** How much of the time since the message arrived may be due to a wrong clock; absent if none. */
   readonly clockSlackMs?: number;
   /** The rule set for message-level settings, such as commands. Each recipient has its own. */
@@ -214,7 +214,7 @@ export interface FactsResponse {
   /** Absent if the author can sign with no publicly trusted certificate. */
   readonly publicSigners?: PublicSigners;
   /** The merged directory facts of the sender and the author. */
-  readonly senderPerson: UserFacts;
+  readonly senderUser: UserFacts;
   /** The author's binary transferable public key, for the Autocrypt field; null if there is none. */
   readonly authorKey: Uint8Array | null;
   /** The author's language, or else the sender's; null if external. */
@@ -257,7 +257,7 @@ export interface UploadLinksRequest {
   readonly subject: string;
   readonly messageId: string;
   /** False if the message cannot be changed, so that the sender must pass the links on. */
-  readonly areAdded: boolean;
+  readonly linksWereAdded: boolean;
 }
 
 export interface MainPort {
@@ -285,7 +285,7 @@ export interface MainPort {
   /** Whether the `tls` method is possible. `error` says why the lookup failed. */
   tlsMethod(request: { address: string; isThroughCloud: boolean }): TlsFacts & { readonly error?: string };
   /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
-  people(request: { addresses: readonly string[] }): null;
+  lookUpUsers(request: { addresses: readonly string[] }): null;
   /** With `receivedAtMs`, the message may have to wait for a certificate from an external CA. */
   signingKeys(request: SigningKeysRequest & { receivedAtMs?: number }): SigningKeys;
   /** Generated on first use, like signing keys. */
@@ -295,15 +295,15 @@ export interface MainPort {
   readDocuments(request: DocumentRequest): DocumentResponse;
   timeStamp(request: TimeStampRequest): TimeStampResponse;
   /** Resolves immediately, without waiting for anything to be recorded. */
-  announced(request: SignerAnnouncement): null;
-  /** Resolves immediately, like `announced`. */
+  announceSigner(request: SignerAnnouncement): null;
+  /** Resolves immediately, like `announceSigner`. */
   sentKey(request: SentKey): null;
   /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
   wantsFirstUse(request: { address: string; id: string }): boolean;
   /** Resolves once an accepted key is recorded. */
   firstUse(request: FirstUseOffer): FirstUseOutcome;
   /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
-  areKept(request: { ids: readonly string[] }): boolean;
+  areKeysStored(request: { ids: readonly string[] }): boolean;
   /** The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another message has just found a key. */
   keySources(request: { address: string; methods: readonly SignMethod[] }): {
     sources: readonly string[];
@@ -311,11 +311,11 @@ export interface MainPort {
     hasKey?: boolean;
   };
   /** Queries one key source. */
-  askKeySource(request: { source: string; address: string; withinMs: number }): LookupResult;
+  queryKeySource(request: { source: string; address: string; timeoutMs: number }): LookupResult;
   /** An external user's OpenPGP key in binary form; null if it is unknown or revoked. */
   partnerKey(request: { fingerprint: string }): Uint8Array | null;
-  /** Resolves once the keys are recorded. `possible` lists the methods now available for the recipient. */
-  foundKeys(request: FoundKeys): { possible: readonly SignMethod[] };
+  /** Resolves once the keys are recorded. Returns the methods now available for the recipient. */
+  foundKeys(request: FoundKeys): { availableMethods: readonly SignMethod[] };
   /** Returns null if there is nothing to report to the sender. */
   phoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
   pdfPassword(request: PdfPasswordRequest): PdfPasswordResponse;
@@ -326,18 +326,18 @@ export interface MainPort {
   correspondence(request: Correspondence): null;
   markConversation(request: { keys: readonly string[]; marks: Marks }): { hasOtherGateways: boolean };
   /** Resolves once the recall is recorded for the webmail servers. */
-  takeBack(request: RecallRequest): RecallResponse;
+  recall(request: RecallRequest): RecallResponse;
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
   recalledWhileWaiting(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
   uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
-  /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the `known` ones. */
+  /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the cached ones. */
   contentDrafts(request: {
     organisation: string;
-    known: readonly DraftVersion[];
+    cachedDrafts: readonly DraftVersion[];
   }): readonly (DraftVersion & { readonly ruleSet?: RuleSet })[];
   /** Whether an alert may be sent. `rules` is the rule names, joined. */
-  alertTurn(request: { to: string; rules: string }): AlertQuota;
+  takeAlertQuota(request: { to: string; rules: string }): AlertQuota;
   /** The keys that may decrypt an old message for a user. `isUnconfirmed`: the traces that decide on domain keys were unavailable. */
   entitledKeys(request: {
     address: string;
@@ -388,9 +388,9 @@ export interface MailboxRequest {
 
 /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */
 interface Deferral {
-  readonly kind: 'waits';
+  readonly kind: 'deferred';
   /** The reason for the wait. */
-  readonly why: 'registration' | 'quorum' | 'messenger';
+  readonly reason: 'registration' | 'quorum' | 'messenger';
   /** When the registration period ends. */
   readonly untilMs: number;
 }
@@ -476,6 +476,7 @@ export interface PdfOnline {
   readonly allowsReply: boolean;
   /** For the short link's card (node/partners/webmail/protocol/pdf-link.ts). */
   readonly username: string;
+  /** A sealed token that authorises a reply. */
   readonly proof: string;
   /** Null while a webmail server is too old for short links. */
   readonly linkKey: Uint8Array | null;

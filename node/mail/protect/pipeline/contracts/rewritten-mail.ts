@@ -3,7 +3,7 @@
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import type { MailboxCopy, PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MailboxCopy, MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { NumberOutcome } from '#domain/partners/sms/subject-command.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
@@ -14,7 +14,7 @@ export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;
 
 /** The main thread's response for one recipient, and the password if there is one. */
 export interface PdfAccess {
-  readonly answer: PdfPasswordResponse;
+  readonly response: PdfPasswordResponse;
   readonly password: string | null;
   /** The mailbox for reading the message online, if any. */
   readonly mailbox?: PdfMailbox;
@@ -24,7 +24,7 @@ export interface PdfAccess {
 
 /** The main thread's response for one recipient, and the generated password if the sender is to receive it. */
 export interface MailboxAccess {
-  readonly answer: MailboxResponse;
+  readonly response: MailboxResponse;
   readonly password: string | null;
 }
 
@@ -66,7 +66,7 @@ export type ProtectionResult =
 
 /** Protects a group's message with one technology (S/MIME, OpenPGP, PDF or webmail), caching work that groups share. */
 export type Protector = (
-  version: Version,
+  version: MessageVersion,
   group: CopyGroup,
   recipients: readonly RecipientKeys[],
 ) => Promise<ProtectionResult>;

@@ -40,7 +40,7 @@ export async function decryptAttachedMessage(
   const [entity] = part.entity.children;
   const { attachedDepth = 0 } = context;
   if (!entity || attachedDepth >= DEPTH_MAX)
-    return { layers: [], content: null, left: findProtectedParts(part) };
+    return { layers: [], content: null, unprocessed: findProtectedParts(part) };
   const from = parseFrom(entity.header.fields);
   const innerContext = {
     ...context,
@@ -48,17 +48,17 @@ export async function decryptAttachedMessage(
     sender: readSenderField(entity.header),
     attachedDepth: attachedDepth + 1,
   };
-  const { layers, content, left } = await unwrap({ octets: part.octets, entity }, innerContext);
+  const { layers, content, unprocessed } = await unwrap({ octets: part.octets, entity }, innerContext);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const isDecrypted = content !== null && encrypted.some(({ outcome }) => outcome === 'opened');
   const { scratch } = context.ports.settings.layout;
   const restored = isDecrypted ? restoreAttachedHeader({ ...part, entity }, content, layers) : null;
   const safe = restored && disarmIfUnauthenticated(restored, layers, scratch);
-  const rebuilt = safe && parseContent(joinOctets([toOctets(forwardedFields(part)), CRLF, safe.octets]));
+  const rebuilt = safe && parseContent(joinOctets([toOctets(buildForwardedFields(part)), CRLF, safe.octets]));
   if (!safe || !rebuilt) {
     const undecrypted = encrypted.map((layer) => asPartialLayer(asUndecrypted(layer)));
-    const stillProtected = undecrypted.length > 0 ? left : findProtectedParts(part);
-    return { layers: undecrypted, content: null, left: stillProtected };
+    const stillProtected = undecrypted.length > 0 ? unprocessed : findProtectedParts(part);
+    return { layers: undecrypted, content: null, unprocessed: stillProtected };
   }
   const isAuthenticated = !lacksIntegrityProtection(layers);
   const marked = layers.map((layer) =>
@@ -67,11 +67,11 @@ export async function decryptAttachedMessage(
       : layer,
   );
   const flags = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
-  return { layers: marked.map(asPartialLayer), content: { ...rebuilt, ...flags }, left };
+  return { layers: marked.map(asPartialLayer), content: { ...rebuilt, ...flags }, unprocessed };
 }
 
 /** `forwarded=yes` keeps an attached message that is the only part from being taken for header protection (RFC 8551 §3.1). */
-function forwardedFields({ entity: { contentType, header } }: MailContent): Uint8Array {
+function buildForwardedFields({ entity: { contentType, header } }: MailContent): Uint8Array {
   const parameters = new Map([...contentType.parameters, ['forwarded', 'yes']]);
   const others = header.fields.filter((field) => isContentField(field) && field.key !== 'content-type');
   const type = structuredField('Content-Type', formatParameterised(contentType.value, parameters));

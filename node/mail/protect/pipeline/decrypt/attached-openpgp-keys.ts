@@ -78,7 +78,7 @@ export async function unwrapWithIncludedKeys(
       revoked: status === 'revoked',
       mail: context.mail,
     };
-    context.offered?.push({ technology: 'openpgp', fingerprint, sent: sentKey });
+    context.offeredKeys?.push({ technology: 'openpgp', fingerprint, sent: sentKey });
     await context.ports.callMain('sentKey', sentKey);
   }
   return result;

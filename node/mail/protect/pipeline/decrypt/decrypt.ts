@@ -16,7 +16,7 @@ import { toTransportForm } from '#domain/formats/mime/transport-form.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
 import { isDecryptionRetryRequest } from '#domain/mail/retry-decryption.ts';
-import type { ClassifiedMail, DecryptedMail, Version } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { Conversions } from '#domain/mail/status/conversions.ts';
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import {
@@ -54,7 +54,7 @@ export function decryptStage(
   message: ClassifiedMail,
   { facts, getPolicy }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
-  offered: OfferedKey[] = [],
+  offeredKeys: OfferedKey[] = [],
 ): Promise<DecryptedMail> {
   const addresses = new Set(message.header.envelope.recipients.map(({ address }) => address));
   const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
@@ -64,7 +64,7 @@ export function decryptStage(
     (recipient) => getPolicy(recipient).book.book,
     ports,
     undefined,
-    offered,
+    offeredKeys,
   );
 }
 
@@ -75,21 +75,21 @@ export async function decryptMessage(
   getRecipientPolicy: (recipient: string) => DecryptPolicy,
   ports: UnwrapPorts,
   resolveKeys?: KeyResolver,
-  offered: OfferedKey[] = [],
+  offeredKeys: OfferedKey[] = [],
 ): Promise<DecryptedMail> {
   const message = received.facts.zone === 'outside' ? unwrapWinmail(received) : received;
-  const versions = new Map<string, Version>();
-  const asReceived: Version = {
+  const versions = new Map<string, MessageVersion>();
+  const asReceived: MessageVersion = {
     octets: received.octets,
     entity: received.entity,
     verdict: NO_PROTECTION,
     opened: false,
   };
-  const unprotectedVersion = { ...asReceived, verdict: portalAuthorVerdict(received) };
-  const byContentHash = new Map<string, Version>();
-  const byCacheKey = new Map<string, Version>();
+  const unprotectedVersion = { ...asReceived, verdict: getBrowserAuthorVerdict(received) };
+  const byContentHash = new Map<string, MessageVersion>();
+  const byCacheKey = new Map<string, MessageVersion>();
   const budget = newDecompressionBudget();
-  let commonVersion: Version | null = null;
+  let commonVersion: MessageVersion | null = null;
   for (const recipient of facts.recipients) {
     // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
     const isRetry =
@@ -121,16 +121,16 @@ export async function decryptMessage(
       from: message.from,
       mail: { spoolId: message.header.spoolId, messageId: firstValue(message.entity.header, 'message-id') },
       sender: readSenderField(message.entity.header),
-      atMs: verificationTime(message.header.session.receivedAtMs, facts),
-      validationRevision: facts.clockDoubt ? null : facts.validationRevision,
+      atMs: getVerificationTime(message.header.session.receivedAtMs, facts),
+      validationRevision: facts.clockUncertainty ? null : facts.validationRevision,
       budget,
-      offered,
+      offeredKeys,
       outsideTexts: new Set(),
       weakCiphers,
     };
     const unwrap = context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys;
     const unwrapped = await unwrap(message, context);
-    if (facts.clockDoubt && unwrapped.layers.some(isExpiredOpenPgp))
+    if (facts.clockUncertainty && unwrapped.layers.some(isExpiredOpenPgp))
       throw clockUncertainError('the validity of the signature');
     if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
     const shouldUnpack = unpackWinmail !== 'never';
@@ -158,7 +158,7 @@ function recipientCacheKey(
 }
 
 /** Reports a message as written in the portal or webmail only if From matches the signed-in user. */
-function portalAuthorVerdict({ from, header: { session } }: ClassifiedMail): Verdict {
+function getBrowserAuthorVerdict({ from, header: { session } }: ClassifiedMail): Verdict {
   const origin = findBrowserOrigin(session);
   const isAuthor = origin !== null && from !== null && addressKey(from) === addressKey(origin.address);
   return isAuthor ? { ...NO_PROTECTION, writtenIn: origin } : NO_PROTECTION;
@@ -167,12 +167,12 @@ function portalAuthorVerdict({ from, header: { session } }: ClassifiedMail): Ver
 function buildVersion(
   message: ClassifiedMail,
   unwrapped: UnwrapResult,
-  asReceived: Version,
+  asReceived: MessageVersion,
   { ports, outsideTexts, shouldUnpack }: UnwrapContext & { readonly shouldUnpack: boolean },
-): Version {
-  const { layers, left } = unwrapped;
-  if (layers.length === 0 && left.length === 0) return asReceived;
-  const layerVerdict = computeVerdict(layers, left);
+): MessageVersion {
+  const { layers, unprocessed } = unwrapped;
+  if (layers.length === 0 && unprocessed.length === 0) return asReceived;
+  const layerVerdict = computeVerdict(layers, unprocessed);
   const { scratch } = ports.settings.layout;
   if (!unwrapped.content) {
     // A next hop without BINARYMIME could not accept a signed binary part.
@@ -189,14 +189,14 @@ function buildVersion(
   const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
   const restored = restoreHeader(message.entity.header, entity, signers);
   // Anyone could have added the text that is attached below, as with a footer in a part of its own.
-  const delivered =
+  const deliveredVerdict =
     outsideTexts.size === 0
       ? layerVerdict
       : computeVerdict(
           layers.map((layer) => (layer.kind === 'signed' ? asPartialLayer(layer) : layer)),
-          left,
+          unprocessed,
         );
-  const verdict = withFromMismatch(delivered, restored.fromMismatch?.inner ?? null, signers);
+  const verdict = withFromMismatch(deliveredVerdict, restored.fromMismatch?.inner ?? null, signers);
   const { fields, payload } = restored;
   const header = Buffer.concat([fields, asciiBytes('\r\n')]);
   const whole = joinOctets([toOctets(header), sliceOctets(octets, payload.bodyStart, payload.end)]);
@@ -220,7 +220,7 @@ function buildVersion(
   const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
   const parsed = safe && withOutsideText(safe, outsideTexts);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
-  const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
+  const notes = readable.notes.length > 0 && { notes: readable.notes, isWinmailUnpacked: true };
   const hidesSubject = parsed !== null && wasSubjectHidden(message.entity, parsed.entity, layers);
   const flags = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
   const isUnsigned =
@@ -230,7 +230,7 @@ function buildVersion(
     ...(isUnsigned && { signatureRemoved: true }),
   };
   if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...flags };
-  return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), left) };
+  return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), unprocessed) };
 }
 
 /** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */
@@ -244,9 +244,9 @@ function withFromMismatch(verdict: Verdict, inner: string | null, signers: reado
     inner !== null && signers.some((signer) => addressKey(signer) === addressKey(inner));
   if (inner === null || (inner !== '' && isSignerAddress)) return verdict;
   const signature = verdict.signature === 'none' ? 'none' : 'not-verified';
-  const earlier = verdict.problem === 'revocation-unknown' ? null : verdict.problem;
+  const earlierProblem = verdict.problem === 'revocation-unknown' ? null : verdict.problem;
   const { unconfirmed: _, ...rest } = verdict;
-  return { ...rest, signature, problem: earlier ?? 'address-mismatch' };
+  return { ...rest, signature, problem: earlierProblem ?? 'address-mismatch' };
 }
 
 /**
@@ -268,21 +268,21 @@ function normaliseLineEndings(
 }
 
 /** A hash for deduplicating versions with the same bytes and verdict. */
-function hashVersion(version: Version): string {
+function hashVersion(version: MessageVersion): string {
   const hash = createHash('sha256').update(JSON.stringify(version.verdict));
   if (version.opened) for (const chunk of version.octets.chunks()) hash.update(chunk);
   return hash.digest('base64');
 }
 
 /**
- * The time of arrival, unless the clock that recorded it may have been wrong. Then it is the latest that the present can be, so
+ * The time of arrival. If the clock may have been wrong, the latest possible current time is used instead, so
  * that nothing expired passes as valid, and nothing new counts as dated in the future.
  */
-function verificationTime(
+function getVerificationTime(
   receivedAtMs: number,
-  { clockDoubt, clockSlackMs }: Pick<FactsResponse, 'clockDoubt' | 'clockSlackMs'>,
+  { clockUncertainty, clockSlackMs }: Pick<FactsResponse, 'clockUncertainty' | 'clockSlackMs'>,
 ): number {
-  return clockDoubt || clockSlackMs ? Date.now() + (clockDoubt?.laterMs ?? 0) : receivedAtMs;
+  return clockUncertainty || clockSlackMs ? Date.now() + (clockUncertainty?.laterMs ?? 0) : receivedAtMs;
 }
 
 const isExpiredOpenPgp = (layer: LayerReport): boolean =>

@@ -19,21 +19,22 @@ export function disarmIfUnauthenticated(
   message: MailContent,
   layers: readonly LayerReport[],
   scratchFolder: string,
-  staysPacked = isRetainedWinmail,
+  isPackedWinmail = isRetainedWinmail,
 ): MailContent | null {
-  return lacksIntegrityProtection(layers) ? disarmContent(message, scratchFolder, staysPacked) : message;
+  return lacksIntegrityProtection(layers) ? disarmContent(message, scratchFolder, isPackedWinmail) : message;
 }
 
 /**
  * Removes everything from the HTML that could load or send data, and attaches the original HTML as plain text.
- * `staysPacked` tells whether a part is a `winmail.dat` that no later step unpacks; Outlook would show its HTML.
+ * `isPackedWinmail` tells whether a part is a `winmail.dat` that no later step unpacks; Outlook would show its HTML.
  */
 export function disarmContent(
   message: MailContent,
   scratchFolder: string,
-  staysPacked = isRetainedWinmail,
+  isPackedWinmail = isRetainedWinmail,
 ): MailContent | null {
-  const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && containsRichText(message.octets, part);
+  const isOpaque = (part: MimeEntity): boolean =>
+    isPackedWinmail(part) && containsRichText(message.octets, part);
   const result = disarmMessage(message.octets, message.entity, isOpaque);
   if (result === null) return message;
   let parsed = parseContentChunks(result.pieces, scratchFolder);

@@ -9,10 +9,10 @@ import type { MailAuthentication } from '#node/mail/dkim/mail-authentication.ts'
 import type { OfferedKey } from '../contracts/discovered-keys.ts';
 import type { CallMain } from '../contracts/requests.ts';
 
-/** `offered` are the untrusted keys in the message. Returns null if there is no key, or the setting is off for the sender. */
+/** `offeredKeys` are the untrusted keys in the message. Returns null if there is no key, or the setting is off for the sender. */
 export async function offerForFirstUse(
   message: DecryptedMail,
-  offered: readonly OfferedKey[],
+  offeredKeys: readonly OfferedKey[],
   callMain: CallMain,
   { findAlignedSignature }: Pick<MailAuthentication, 'findAlignedSignature'>,
 ): Promise<FirstUseReport | null> {
@@ -20,8 +20,8 @@ export async function offerForFirstUse(
   if (from === null || message.facts.zone !== 'outside') return null;
   const verdicts = new Set([...message.versions.values()].map(({ verdict }) => verdict));
   const signature = [...verdicts].map((verdict) => findSenderSignature(verdict, from)).find(Boolean);
-  const signingKey = signature && findSigningKey(offered, signature);
-  const key = signingKey ?? offered.find(({ technology }) => technology === 'openpgp') ?? offered[0];
+  const signingKey = signature && findSigningKey(offeredKeys, signature);
+  const key = signingKey ?? offeredKeys.find(({ technology }) => technology === 'openpgp') ?? offeredKeys[0];
   if (!key) return null;
   const id = `${key.technology}/${key.fingerprint}`;
   if (!(await callMain('wantsFirstUse', { address: from, id }))) return null;
@@ -54,10 +54,12 @@ function findSenderSignature(
 
 /** An OpenPGP key may have come with an earlier message. */
 function findSigningKey(
-  offered: readonly OfferedKey[],
+  offeredKeys: readonly OfferedKey[],
   { technology, signer }: Signature,
 ): OfferedKey | undefined {
   const fingerprint = signer?.fingerprint ?? '';
-  const included = offered.find((key) => key.technology === technology && key.fingerprint === fingerprint);
+  const included = offeredKeys.find(
+    (key) => key.technology === technology && key.fingerprint === fingerprint,
+  );
   return included ?? (technology === 'openpgp' ? { technology, fingerprint, sent: null } : undefined);
 }

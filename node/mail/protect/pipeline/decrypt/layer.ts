@@ -25,7 +25,7 @@ export interface LayerResult {
   /** True if `inner` replaces the delivered content; false if it is only inspected. */
   readonly replacesContent: boolean;
   /** If set, the content has been fully inspected and these parts remain protected. */
-  readonly left?: readonly UnprocessedContent[];
+  readonly unprocessed?: readonly UnprocessedContent[];
 }
 
 export interface UnwrapResult {
@@ -33,7 +33,7 @@ export interface UnwrapResult {
   /** The content to deliver instead of the original; null if it is unchanged. */
   readonly content: MailContent | null;
   /** The parts that remain encrypted or unverified. */
-  readonly left: readonly UnprocessedContent[];
+  readonly unprocessed: readonly UnprocessedContent[];
 }
 
 /** Unwraps all layers of an entity, outermost first. */
@@ -66,7 +66,7 @@ export interface UnwrapContext {
   readonly validationRevision: string | null;
   readonly budget: DecompressionBudget;
   /** Collects the untrusted keys in the message, for trust on first use. */
-  readonly offered?: OfferedKey[];
+  readonly offeredKeys?: OfferedKey[];
   /** Collects the text beside the protected data of the layers that were removed. */
   readonly outsideTexts: Set<string>;
   /** The weak S/MIME ciphers that the rule set allows for decryption. */
@@ -101,7 +101,7 @@ const bodies = new WeakMap<MimeEntity, Uint8Array | null>();
  *
  * Returns null on the first call, since most messages have no second, and for large bodies.
  */
-export function cachedBody({ octets, entity }: MailContent): Uint8Array | null {
+export function getCachedBody({ octets, entity }: MailContent): Uint8Array | null {
   if (entity.end - entity.bodyStart > CACHED_BYTES_MAX) return null;
   const body = bodies.has(entity) ? (bodies.get(entity) ?? concatChunks(decodedBody(octets, entity))) : null;
   bodies.set(entity, body);

@@ -25,7 +25,7 @@ import {
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
-import { cachedBody, createLayerScratch, type LayerResult, type UnwrapContext } from './layer.ts';
+import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import {
   fileEntity,
   getPayloadSettings,
@@ -61,7 +61,7 @@ function buildDecryptRequest(message: Source, context: UnwrapContext): OpenReque
 }
 
 const bodySource = (part: MailContent): Source =>
-  cachedBody(part) ?? (() => decodedBody(part.octets, part.entity));
+  getCachedBody(part) ?? (() => decodedBody(part.octets, part.entity));
 
 const decryptToScratch = (message: Source, context: UnwrapContext): Promise<DecryptionResult<Octets>> =>
   openToScratch(buildDecryptRequest(message, context), () => createLayerScratch(context));
@@ -97,11 +97,16 @@ export async function decryptPgpMessage(part: MailContent, context: UnwrapContex
 export async function decryptPgpFile(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
   const message = bodySource(part);
   if (hasTextAroundArmour(message))
-    return { layers: [], inner: null, replacesContent: false, left: [{ what: 'encrypted', why: 'form' }] };
+    return {
+      layers: [],
+      inner: null,
+      replacesContent: false,
+      unprocessed: [{ what: 'encrypted', why: 'form' }],
+    };
   const result = await decryptToScratch(message, context);
   const layers = result.layers.map((layer) => bindToSender(layer, context));
   if (result.kind === 'not-opened') return { layers, inner: null, replacesContent: false };
-  const file = fileEntity(decryptedName(part, result.fileName, context), result.content.chunks());
+  const file = fileEntity(getDecryptedFileName(part, result.fileName, context), result.content.chunks());
   return {
     layers,
     inner: parseContentChunks(file, context.ports.settings.layout.scratch),
@@ -131,7 +136,7 @@ function hasTextAroundArmour(file: Source): boolean {
  * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
  * data packet, or in a field that Symantec's gateway saves.
  */
-function decryptedName(part: MailContent, literalName: string, context: UnwrapContext): string {
+function getDecryptedFileName(part: MailContent, literalName: string, context: UnwrapContext): string {
   const { fileName: outer = '' } = getPayloadSettings(part, context);
   const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
   const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
@@ -184,7 +189,7 @@ export async function unwrapInlinePgp(
   // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
   const protectedPieces = inline.pieces.filter((piece) => piece.kind !== 'text');
   if (!inline.whole && protectedPieces.every(hasUnknownSigner))
-    return { layers, inner: null, replacesContent: false, left: [{ what: 'signed', why: 'quoted' }] };
+    return { layers, inner: null, replacesContent: false, unprocessed: [{ what: 'signed', why: 'quoted' }] };
   for (const piece of protectedPieces) {
     for (const layer of piece.layers) {
       const checked = bindToSender(layer, context);
@@ -196,19 +201,24 @@ export async function unwrapInlinePgp(
   const declared = part.entity.contentType.parameters.get('charset') ?? null;
   const entities = inline.pieces.map((piece) =>
     piece.kind === 'opened'
-      ? inlineEntity(piece, piece.charset ?? declared, inline.whole)
+      ? buildInlineEntity(piece, piece.charset ?? declared, inline.whole)
       : textEntity(chooseCharset(piece.text, declared), [piece.text]),
   );
   // Decrypted content becomes a separate entity and is never joined with the surrounding text.
-  const [only] = entities;
-  if (inline.whole && only)
-    return { layers, inner: parseContent(toOctets(concatChunks(only))), replacesContent: true };
-  const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
-  return { layers, inner: parseContent(toOctets(concatChunks(inside))), replacesContent: true, left: [] };
+  const [firstEntity] = entities;
+  if (inline.whole && firstEntity)
+    return { layers, inner: parseContent(toOctets(concatChunks(firstEntity))), replacesContent: true };
+  const combined = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
+  return {
+    layers,
+    inner: parseContent(toOctets(concatChunks(combined))),
+    replacesContent: true,
+    unprocessed: [],
+  };
 }
 
 /** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
-function inlineEntity(
+function buildInlineEntity(
   { content, fileName = '', layers }: Extract<InlinePiece, { kind: 'opened' }>,
   charset: string | null,
   isWhole: boolean,

@@ -24,11 +24,11 @@ function findOutsideTexts(wrapper: MailContent): string[] {
   const { octets, entity } = wrapper;
   const { contentType, children, epilogueStart, end } = entity;
   const [first, second] = children;
-  if (!first) return textBesideData(wrapper);
+  if (!first) return findTextBesideData(wrapper);
   const closing = `--${contentType.parameters.get('boundary')}--`;
   const texts = [latin1Text(octets.slice(epilogueStart, end)).replaceAll(closing, '')];
   if (second && /^multipart\/(?:signed|encrypted)$/.test(contentType.value))
-    texts.unshift(...textBesideData({ octets, entity: second }));
+    texts.unshift(...findTextBesideData({ octets, entity: second }));
   if (contentType.value === 'multipart/encrypted')
     texts.unshift(decodeText({ octets, entity: first }).replace(/^[ \t]*(?:Version|Comment):.*/gim, ''));
   return texts;
@@ -37,21 +37,21 @@ function findOutsideTexts(wrapper: MailContent): string[] {
 const decodeText = ({ octets, entity }: MailContent): string =>
   latin1Text(concatChunks(decodedBody(octets, entity)));
 
-function textBesideData(part: MailContent): string[] {
+function findTextBesideData(part: MailContent): string[] {
   const { octets, entity } = part;
   const { bodyStart, end, encoding } = entity;
   const tail = latin1Text(octets.slice(Math.max(bodyStart, end - EDGE_BYTES), end)).trimEnd();
   if (encoding === 'base64' && !/^[A-Za-z0-9+/\r\n]+[=\r\n]*$/.test(tail)) {
-    const appended = textAfterBase64(part);
+    const appended = findTextAfterBase64(part);
     if (appended !== '') return [appended];
   }
   const head = readDecodedHead(part, EDGE_BYTES);
   const isBinary = /[\0-\x08]/.test(head);
   const isOnlyArmour = head.trimStart().startsWith('-----BEGIN PGP ') && /-----END PGP \w+-----$/.test(tail);
-  return isBinary || isOnlyArmour ? [] : textAroundArmour(decodeText(part));
+  return isBinary || isOnlyArmour ? [] : findTextAroundArmour(decodeText(part));
 }
 
-function textAfterBase64({ octets, entity }: MailContent): string {
+function findTextAfterBase64({ octets, entity }: MailContent): string {
   const lines: string[] = [];
   let isEnded = false;
   for (const line of readBodyLines(octets.chunks(entity.bodyStart, entity.end))) {
@@ -62,7 +62,7 @@ function textAfterBase64({ octets, entity }: MailContent): string {
   return lines.join('\r\n');
 }
 
-function textAroundArmour(text: string): string[] {
+function findTextAroundArmour(text: string): string[] {
   const start = text.search(/^-----BEGIN PGP \w+-----/m);
   const end = start < 0 ? null : /-----END PGP \w+-----/.exec(text.slice(start));
   return end ? [text.slice(0, start), text.slice(start + end.index + end[0].length)] : [];

@@ -39,13 +39,23 @@ import { collectOutsideText } from './outside-text.ts';
 
 /** Each part costs private key operations. Enough for a message with several files. */
 const UNWRAPPED_PARTS_MAX = 20;
+const PGP_VERSION_BYTES_MAX = 200;
+const BLANK_PART_BYTES_MAX = 1000;
 
 interface Part {
   /** The offsets in the message. */
   readonly start: number;
   readonly end: number;
   readonly entity: MimeEntity;
-  readonly kind: 'blank' | 'ordinary' | 'left' | 'signed' | 'message' | 'pgp-mime' | 'file' | 'attached';
+  readonly kind:
+    | 'blank'
+    | 'ordinary'
+    | 'unprocessed'
+    | 'signed'
+    | 'message'
+    | 'pgp-mime'
+    | 'file'
+    | 'attached';
 }
 
 /** Returns null if no part is protected. `unwrap` removes all layers of one part. */
@@ -59,22 +69,26 @@ export async function unwrapParts(
   const [first] = protectedParts;
   if (first === undefined) return null;
   const unencryptedParts = parts.filter(
-    ({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached',
+    ({ kind }) => kind === 'ordinary' || kind === 'unprocessed' || kind === 'attached',
   );
   const untrusted = [...unencryptedParts, ...parts.filter(({ kind }) => kind === 'signed')];
-  const wrapping = parts.filter((part) => part.kind === 'ordinary' && containsWrapper(mail, part));
-  const partsWithMarkup = new Set([...untrusted.filter(({ entity }) => containsMarkup(entity)), ...wrapping]);
+  const partsWithWrappers = parts.filter((part) => part.kind === 'ordinary' && containsWrapper(mail, part));
+  const partsWithMarkup = new Set([
+    ...untrusted.filter(({ entity }) => containsMarkup(entity)),
+    ...partsWithWrappers,
+  ]);
   // These are not unwrapped next to an attached message, so their HTML cannot be disarmed.
   const hasWrappers =
-    wrapping.length > 0 || protectedParts.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
+    partsWithWrappers.length > 0 ||
+    protectedParts.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
   const partsContext: PartsContext = { mail, context, unwrap, partsWithMarkup, hasWrappers };
   if (protectedParts.length === 1 && unencryptedParts.length === 0 && first.kind !== 'file') {
-    const { layers, content, left } = await unwrapPart(first, partsContext);
+    const { layers, content, unprocessed } = await unwrapPart(first, partsContext);
     if (content) collectOutsideText(mail, context);
-    return { layers, inner: content, replacesContent: content !== null, left };
+    return { layers, inner: content, replacesContent: content !== null, unprocessed };
   }
   let layers: LayerReport[] = [];
-  const left: UnprocessedContent[] = [];
+  const unprocessed: UnprocessedContent[] = [];
   const signers = new Set<string>();
   const contents = new Map<Part, MailContent>();
   for (const [i, part] of protectedParts.entries()) {
@@ -86,17 +100,22 @@ export async function unwrapParts(
       layers.push(
         layer.kind === 'encrypted' && unencryptedParts.length === 0 ? layer : asPartialLayer(layer),
       );
-    left.push(...result.left);
+    unprocessed.push(...result.unprocessed);
     if (result.content) contents.set(part, result.content);
   }
   if (unencryptedParts.length === 0 && signers.size === 1 && !signers.has(''))
     layers = layers.map(markSeparatelySigned);
   for (const part of parts) {
-    if (part.kind === 'ordinary') left.push(...findProtectedParts({ ...mail, entity: part.entity }));
+    if (part.kind === 'ordinary') unprocessed.push(...findProtectedParts({ ...mail, entity: part.entity }));
   }
-  if (contents.size === 0) return { layers, inner: null, replacesContent: false, left };
+  if (contents.size === 0) return { layers, inner: null, replacesContent: false, unprocessed };
   const inner = reassemble(parts, contents, partsContext);
-  return { layers: inner ? layers : layers.map(asUndecrypted), inner, replacesContent: inner !== null, left };
+  return {
+    layers: inner ? layers : layers.map(asUndecrypted),
+    inner,
+    replacesContent: inner !== null,
+    unprocessed,
+  };
 }
 
 /** The fingerprint of a part's valid signer; `''` if there is none. */
@@ -149,7 +168,10 @@ function listParts(mail: MailContent): Part[] {
 
 /** Exchange keeps the two parts of a PGP/MIME message (RFC 3156 §4) but changes the type to `multipart/mixed`. */
 function isPgpVersion({ octets, entity }: MailContent): boolean {
-  if (entity.contentType.value !== 'application/pgp-encrypted' || entity.end - entity.bodyStart > 200)
+  if (
+    entity.contentType.value !== 'application/pgp-encrypted' ||
+    entity.end - entity.bodyStart > PGP_VERSION_BYTES_MAX
+  )
     return false;
   return /^\s*Version:\s*1\s*$/i.test(
     Buffer.from(concatChunks(decodedBody(octets, entity))).toString('latin1'),
@@ -158,15 +180,21 @@ function isPgpVersion({ octets, entity }: MailContent): boolean {
 
 function classifyPart(mail: MailContent): Part['kind'] {
   const protection = detectPartProtection(mail);
-  if (protection === null)
-    return isEncryptedMessage(mail) ? 'attached' : isBlank(mail) ? 'blank' : 'ordinary';
-  if (protection.form === 'file') return protection.kind === 'encrypted' ? 'file' : 'left';
-  if (protection.form === 'html') return 'left';
+  if (protection === null) {
+    if (isEncryptedMessage(mail)) return 'attached';
+    return isBlank(mail) ? 'blank' : 'ordinary';
+  }
+  if (protection.form === 'file') return protection.kind === 'encrypted' ? 'file' : 'unprocessed';
+  if (protection.form === 'html') return 'unprocessed';
   return protection.form === 'multipart' && protection.kind === 'signed' ? 'signed' : 'message';
 }
 
 function isBlank({ octets, entity }: MailContent): boolean {
-  if (entity.contentType.value !== 'text/plain' || entity.end - entity.bodyStart > 1000 || isTextFile(entity))
+  if (
+    entity.contentType.value !== 'text/plain' ||
+    entity.end - entity.bodyStart > BLANK_PART_BYTES_MAX ||
+    isTextFile(entity)
+  )
     return false;
   return /^[ \t\r\n]*$/.test(Buffer.from(concatChunks(decodedBody(octets, entity))).toString('latin1'));
 }
@@ -196,7 +224,7 @@ async function unwrapPart(part: Part, partsContext: PartsContext): Promise<Unwra
       [...partsContext.partsWithMarkup].every((other) => other === part || canDisarm(other));
     return isSafe ? decryptAttachedMessage(partContent, context, unwrap) : leaveProtected(part, partsContext);
   }
-  if (part.kind === 'left' || besideMarkup) return leaveProtected(part, partsContext);
+  if (part.kind === 'unprocessed' || besideMarkup) return leaveProtected(part, partsContext);
   const unwrapped =
     part.kind === 'pgp-mime'
       ? await unwrapPgpMime(partContent, partsContext)
@@ -226,16 +254,17 @@ async function unwrapPgpMime(
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
 }
 
-const toUnwrapResult = ({ layers, inner, left = [] }: LayerResult): UnwrapResult => ({
+const toUnwrapResult = ({ layers, inner, unprocessed = [] }: LayerResult): UnwrapResult => ({
   layers,
   content: inner,
-  left,
+  unprocessed,
 });
 
 function leaveProtected(part: Part, partsContext: PartsContext): UnwrapResult {
-  const reason = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
-  const left = findProtectedParts({ ...partsContext.mail, entity: part.entity }, reason);
-  return { layers: [], content: null, left };
+  const reason =
+    part.kind !== 'unprocessed' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
+  const unprocessed = findProtectedParts({ ...partsContext.mail, entity: part.entity }, reason);
+  return { layers: [], content: null, unprocessed };
 }
 
 /** Reassembles the message with the unwrapped parts. With several texts, HTML is disarmed so that none can exfiltrate another. */

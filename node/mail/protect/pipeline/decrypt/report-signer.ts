@@ -20,12 +20,12 @@ const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 /** The last announcement for each address. */
 const lastAnnounced = new LRUCache<string, string>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-export async function announceSigner(callMain: CallMain, announced: SignerAnnouncement): Promise<void> {
-  const { address } = announced;
-  const summary = summariseAnnouncement(announced);
+export async function announceSigner(callMain: CallMain, announcement: SignerAnnouncement): Promise<void> {
+  const { address } = announcement;
+  const summary = summariseAnnouncement(announcement);
   if (lastAnnounced.get(address) === summary) return;
   lastAnnounced.set(address, summary);
-  await callMain('announced', announced);
+  await callMain('announceSigner', announcement);
 }
 
 function summariseAnnouncement({

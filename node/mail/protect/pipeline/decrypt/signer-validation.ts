@@ -35,9 +35,10 @@ export async function validateSigner(
 ): Promise<SignerResult> {
   if (validationRevision === null) return callMain('signer', request);
   const hash = createHash('sha256');
-  for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
+  for (const der of [request.certificate, ...request.extraCertificates])
+    hash.update(`${der.length} `).update(der);
   // A proven signing time is compared with revocation times, so it is not rounded.
-  const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
+  const time = request.isTimeProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
   const key = `${validationRevision} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const cached = cache.get(key);
   if (cached) return cached;
@@ -63,8 +64,8 @@ export async function verifyTimeStamps(
       report ??= { outcome: 'wrong' };
       continue;
     }
-    const { certificate, certificates: others } = stamp;
-    const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
+    const { certificate, certificates: extraCertificates } = stamp;
+    const request = { certificate: certificate.der, extraCertificates, atMs, purpose: 'time-stamp' } as const;
     const { problem, identity } = await validateSigner(ports.callMain, request, validationRevision);
     if (problem === null) return { outcome: 'valid', atMs: stamp.atMs, authority: identity.name };
     report = { outcome: 'not-trusted', authority: identity.name };
@@ -83,9 +84,9 @@ type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
  */
 export function bindSignatureToSender(layer: SignedLayer, { from, sender }: UnwrapContext): SignedLayer {
   if (layer.signer === null) return from === null ? withoutUnconfirmed(layer) : layer;
-  const { addresses, gatewayOf } = layer.signer;
-  if (gatewayOf !== undefined && layer.outcome === 'valid') {
-    const isGatewayDomain = from !== null && domainOf(from) === gatewayOf;
+  const { addresses, gatewayOf: gatewayDomain } = layer.signer;
+  if (gatewayDomain !== undefined && layer.outcome === 'valid') {
+    const isGatewayDomain = from !== null && domainOf(from) === gatewayDomain;
     return isGatewayDomain
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };

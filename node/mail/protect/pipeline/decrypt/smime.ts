@@ -19,7 +19,7 @@ import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cac
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';
 import { isMessageName } from '../content/protected-part.ts';
-import { cachedBody, createLayerScratch, type LayerResult, type UnwrapContext } from './layer.ts';
+import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import { getPayloadSettings, toLayerResult, toPayload, unwrapSignedPart } from './payload.ts';
 import { announceSigner, pickReplyCertificate } from './report-signer.ts';
 import {
@@ -54,7 +54,7 @@ async function decryptEnveloped(
   const { decryptCertificates } = (await context.resolveKeys?.(ciphertextDigest(cms()))) ?? context.recipient;
   const recipientCache = recipientCaches.get(message.entity) ?? {};
   recipientCaches.set(message.entity, recipientCache);
-  const cached = cachedBody(message);
+  const cached = getCachedBody(message);
   const report = await openEnvelope({
     cms: cached ? () => [cached] : cms,
     recipientCache,
@@ -106,12 +106,17 @@ async function unwrapOpaqueSigned(
     scratch.close();
     return { layers: [], inner: null, replacesContent: false }; // Certificates only (RFC 8551 §3.8): not a signature.
   }
-  const isRead = report.complete && report.embedded;
-  const payload = isRead ? toPayload(scratch.octets(), getPayloadSettings(message, context)) : null;
+  const hasContent = report.complete && report.embedded;
+  const payload = hasContent ? toPayload(scratch.octets(), getPayloadSettings(message, context)) : null;
   if (!payload) scratch.close();
   // `invoice.p7m` with anything but a MIME entity in it is a signed document.
   if (payload?.isSynthesised && !isMessageName(message.entity))
-    return { layers: [], inner: null, replacesContent: false, left: [{ what: 'signed', why: 'form' }] };
+    return {
+      layers: [],
+      inner: null,
+      replacesContent: false,
+      unprocessed: [{ what: 'signed', why: 'form' }],
+    };
   return toLayerResult(message, await evaluateSignature(report, context), payload);
 }
 
@@ -147,24 +152,24 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
   if (signer?.certificate) {
     const request = {
       certificate: signer.certificate.der,
-      others: report.certificates,
+      extraCertificates: report.certificates,
       ...(timeStamp?.outcome === 'valid'
-        ? ({ atMs: timeStamp.atMs, isProven: true } as const)
+        ? ({ atMs: timeStamp.atMs, isTimeProven: true } as const)
         : { atMs: context.atMs }),
     };
     const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
-    const gatewayOf = context.from === null ? null : domainOf(context.from);
+    const fromDomain = context.from === null ? null : domainOf(context.from);
     const includesFromDomain = (domains: readonly string[] = []): boolean =>
-      gatewayOf !== null && domains.includes(gatewayOf);
+      fromDomain !== null && domains.includes(fromDomain);
     const isGateway =
-      includesFromDomain(response.gatewayOf) || includesFromDomain(response.uncheckedGatewayOf);
+      includesFromDomain(response.gatewayDomains) || includesFromDomain(response.uncheckedGatewayDomains);
     isUnchecked = isGateway
-      ? !includesFromDomain(response.gatewayOf)
+      ? !includesFromDomain(response.gatewayDomains)
       : response.problem === 'revocation-unknown';
     identity = {
       ...response.identity,
       claimedAtMs: signer.signingTimeMs,
-      ...(isGateway && gatewayOf !== null && { gatewayOf }),
+      ...(isGateway && fromDomain !== null && { gatewayOf: fromDomain }),
     };
     const isWeak = signer.weak.some(isWeakDigest);
     isIssuerUnknown = problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true;
@@ -189,7 +194,11 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
   const isSenderSignature = addressKey(layer.signer?.addresses[0] ?? '') === addressKey(context.from ?? '');
   const untrusted = isIssuerUnknown && isSenderSignature ? signer?.certificate : null;
   if (untrusted)
-    context.offered?.push({ technology: 'smime', fingerprint: untrusted.sha256, certificate: untrusted.der });
+    context.offeredKeys?.push({
+      technology: 'smime',
+      fingerprint: untrusted.sha256,
+      certificate: untrusted.der,
+    });
   if ((layer.outcome === 'valid' || untrusted) && signer && context.from !== null) {
     await announceSigner(context.ports.callMain, {
       address: context.from,

@@ -48,11 +48,12 @@ export async function unwrapLayers(message: MailContent, context: UnwrapContext)
     if (result.inner && (result.replacesContent || content !== null)) content = result.inner;
     if (result.inner && !keepsOwnText(current)) wrappers.push(current);
     if (content !== null) for (const wrapper of wrappers.splice(0)) collectOutsideText(wrapper, context);
-    if (!result.inner || result.left) return { layers, content, left: result.left ?? [] };
+    if (!result.inner || result.unprocessed)
+      return { layers, content, unprocessed: result.unprocessed ?? [] };
     current = result.inner;
   }
-  const left = findProtectedParts(current, context.verifyOnly ? 'beside-html' : undefined);
-  return { layers, content, left };
+  const unprocessed = findProtectedParts(current, context.verifyOnly ? 'beside-html' : undefined);
+  return { layers, content, unprocessed };
 }
 
 /** Unwrapping inline PGP, or some of several parts, leaves the rest in place. */
@@ -109,8 +110,8 @@ async function unwrapOneLayer(message: MailContent, context: UnwrapContext): Pro
     case 'message/rfc822':
     case 'message/global': {
       if (!isEncryptedMessage(message)) return null;
-      const { layers, content, left } = await decryptAttachedMessage(message, context, unwrapLayers);
-      return { layers, inner: content, replacesContent: content !== null, left };
+      const { layers, content, unprocessed } = await decryptAttachedMessage(message, context, unwrapLayers);
+      return { layers, inner: content, replacesContent: content !== null, unprocessed };
     }
     case 'multipart/mixed':
       return unwrapParts(message, context, unwrapLayers);

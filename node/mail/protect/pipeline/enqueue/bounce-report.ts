@@ -23,7 +23,7 @@ export interface BouncedMail
     | 'senderLanguage'
     | 'senderNotices'
     | 'externalSender'
-    | 'visible'
+    | 'visibleRecipients'
     | 'outgoing'
     | 'domainOwners'
   > {
@@ -49,10 +49,10 @@ export async function buildBounce(
     ports.settings.hostname,
     findOwningOrganisation(sender, message.domainOwners),
   );
-  const toOutside = message.senderLanguage === undefined;
+  const isExternalSender = message.senderLanguage === undefined;
   const letterhead = await ports.callMain('letterhead', {
     from: `MAILER-DAEMON@${fromDomain}`,
-    to: toOutside ? (addresses[0] ?? sender) : sender, // An external sender sees the domain that they wrote to.
+    to: isExternalSender ? (addresses[0] ?? sender) : sender, // An external sender sees the domain that they wrote to.
     language: message.senderLanguage ?? 'en',
   });
   const pieces = buildDsn({
@@ -61,7 +61,7 @@ export async function buildBounce(
     reportingMta: ports.settings.hostname,
     fromDomain,
     letterhead,
-    toOutside,
+    isExternalSender,
     sender,
     envid: dsn.envid ?? null,
     arrivalMs: message.header.session.receivedAtMs,
@@ -70,16 +70,16 @@ export async function buildBounce(
     boundary: `dsn-${id}`,
     original: message.entity.header,
     // RFC 8689 §5. Also, what an external user wrote after signing in must not be quoted to their ordinary mailbox.
-    opened:
+    wasDecrypted:
       message.isSecret ||
       message.header.envelope.requireTls ||
       findBrowserOrigin(message.header.session) !== null,
-    customText: message.senderNotices && bounceTexts(message.senderNotices),
+    customText: message.senderNotices && getBounceTexts(message.senderNotices),
     recipients: bounced.map((entry) => ({
       address: withReportedAddress(entry.recipient, message, ports).knownAs ?? entry.recipient.address,
       orcpt: entry.recipient.orcpt ?? null,
       status: enhancedCode(entry.failure),
-      text: reasonText(entry),
+      text: formatBounceReason(entry),
     })),
   });
   // Includes the recipients: a second run may bounce more of them, and its report must not be taken for a duplicate.
@@ -101,7 +101,11 @@ export async function buildBounce(
   return { header, pieces, writtenBy: 'gateway' };
 }
 
-function reasonText({ text, failure, explanation }: BouncedRecipient): string | Record<Language, string> {
+function formatBounceReason({
+  text,
+  failure,
+  explanation,
+}: BouncedRecipient): string | Record<Language, string> {
   const builtIn = translations(`failures.${failure}`);
   if (!explanation) return text || builtIn;
   const withExplanation = (language: Language): string =>
@@ -114,7 +118,7 @@ function reasonText({ text, failure, explanation }: BouncedRecipient): string | 
   };
 }
 
-const bounceTexts = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
+const getBounceTexts = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
   en: en.returned,
   de: de.returned,
   nl: nl.returned,

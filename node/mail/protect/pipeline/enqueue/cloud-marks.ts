@@ -40,10 +40,12 @@ async function withLoopMarks(
   if (destinations.size === 0) return copy;
   const { header, pieces } = peekHeader(copy.pieces);
   const marks: Record<string, string> = {};
-  for (const destination of header === null ? [] : destinations) {
-    marks[destination] = await createLoopMark(destination, header!, Date.now(), (data) =>
-      keys.mac({ purpose: 'status-header', data }),
-    );
+  if (header !== null) {
+    for (const destination of destinations) {
+      marks[destination] = await createLoopMark(destination, header, Date.now(), (data) =>
+        keys.mac({ purpose: 'status-header', data }),
+      );
+    }
   }
   return { ...copy, header: { ...copy.header, cloud: { out: routing.out, marks } }, pieces };
 }

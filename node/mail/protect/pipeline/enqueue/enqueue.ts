@@ -47,9 +47,9 @@ export interface EnqueueResult {
 }
 
 interface CopyEntries {
-  /** Of the copy and of its follow-ups. */
+  /** The queue ids of the copy and its follow-ups. */
   readonly queueIds: readonly string[];
-  /** Of the same copy for further webmail servers. */
+  /** The queue ids of its replicas for other webmail servers. */
   readonly replicaIds: readonly string[];
 }
 
@@ -64,7 +64,7 @@ export async function enqueueMessage(
   const followUps = new Map<number, OutgoingCopy>();
   const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
   const plans = new Map(message.plans.map((plan) => [plan.recipient, plan]));
-  const boundEntries = new Map<string, readonly EnvelopeRecipient[]>();
+  const tlsBoundEntries = new Map<string, readonly EnvelopeRecipient[]>();
   const entries = new Map<OutgoingMail, CopyEntries>();
   const neededNotices = new NeededNotices(message.earlierNotices);
   const onHold = extractOnHoldParts(ports.progressEntries);
@@ -73,7 +73,7 @@ export async function enqueueMessage(
     const addresses = outgoing.recipients.map((recipient) => recipient.address);
     const { tlsLevel } = outgoing.copy.protection;
     const queueId = deriveEntryId(message, outgoing.index, addresses, tlsLevel);
-    if (tlsLevel) boundEntries.set(queueId, outgoing.recipients);
+    if (tlsLevel) tlsBoundEntries.set(queueId, outgoing.recipients);
     const envelope = {
       ...header.envelope,
       recipients: outgoing.recipients.map((recipient) => ({
@@ -95,29 +95,30 @@ export async function enqueueMessage(
       outgoing.zone,
       outgoing.isExtraCopy ? 'copy' : 'mail',
     );
-    const unbound: QueueHeader = {
+    const baseHeader: QueueHeader = {
       ...withBounceOptions(queued, message, outgoing),
       ...(!outgoing.mailbox && routeOption(outgoing.copy)),
       ...(outgoing.encryptedTo && { encryptedTo: outgoing.encryptedTo }),
       ...(ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
-      ...(distrustsServer(message, ports) && { verifiesApprovedRoute: true }),
+      ...(requiresVerifiedRoute(message, ports) && { verifiesApprovedRoute: true }),
       ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
     };
     const copy: OutgoingCopy = {
-      header: tlsLevel ? bindToTls(unbound, tlsLevel) : unbound,
+      header: tlsLevel ? bindToTls(baseHeader, tlsLevel) : baseHeader,
       pieces: outgoing.pieces,
       untouched: outgoing.copy.untouched,
       ...(message.facts.zone === 'inside'
         ? { writtenBy: findAuthorDomain(message) }
         : { checked: message.checked ?? null }),
     };
-    const next = outgoing.follows === undefined ? null : bufferIfSmall(copy);
+    const followUp = outgoing.follows === undefined ? null : bufferIfSmall(copy);
     const serverCopies = outgoing.mailbox
       ? buildMailboxCopies(copy, outgoing.mailbox, message, followUps.get(outgoing.index), ports)
       : [];
     if (outgoing.mailbox) copies.push(...serverCopies);
-    else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
-    else copies.push(next?.copy ?? copy);
+    else if (followUp?.isSmall && outgoing.follows !== undefined)
+      followUps.set(outgoing.follows, followUp.copy);
+    else copies.push(followUp?.copy ?? copy);
     const replicaIds = toQueueIds(serverCopies.slice(1));
     entries.set(outgoing, {
       queueIds: [queueId, ...toQueueIds(serverCopies[0]?.followedBy ?? [])],
@@ -138,7 +139,7 @@ export async function enqueueMessage(
       list.push({
         queueId,
         deliverTo,
-        protection: protectionLabel(outgoing.copy),
+        protection: formatProtectionLabel(outgoing.copy),
         ...traceWebmailCopy(outgoing, plans.get(planned)),
         ...(replicaIds.length > 0 && { replicaIds }),
       });
@@ -169,7 +170,8 @@ export async function enqueueMessage(
         .holdId,
     );
   }
-  if (boundEntries.size > 0) await keepOriginals(layout, withNotified(message), message.octets, boundEntries);
+  if (tlsBoundEntries.size > 0)
+    await keepOriginals(layout, withNotified(message), message.octets, tlsBoundEntries);
   if (isRetry) {
     const addresses = header.envelope.recipients.map((recipient) => recipient.address);
     removeStaleQuarantineEntries(layout, header.spoolId, addresses, holdIds);
@@ -207,14 +209,14 @@ function buildMailboxCopies(
   { header, pieces }: OutgoingCopy,
   { servers, delivery, headerBytes, announcement }: MailboxCopy,
   message: ProtectedMail,
-  next: OutgoingCopy | undefined,
+  followUp: OutgoingCopy | undefined,
   ports: PipelinePorts,
 ): OutgoingCopy[] {
-  // Its number is fixed, so that a gateway that makes only some of the copies again knows whether it has been sent.
-  const notified = announcement
-    ? [buildNoticeCopy(message, { ...announcement, standsForMessage: true }, 0, ports)]
+  // The notification has a fixed index, so that a gateway that rebuilds only some copies knows whether it was sent.
+  const notifications = announcement
+    ? [buildNoticeCopy(message, { ...announcement, reportQuotesOriginal: true }, 0, ports)]
     : [];
-  const followedBy = next ? [...notified, next] : notified;
+  const followedBy = followUp ? [...notifications, followUp] : notifications;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
   // `send` does the same when one server accepts the message, but it knows only its own deliveries.
   const expiresAtMs = (delivery as Delivery).item?.expiresAtMs;
@@ -294,7 +296,7 @@ function groupByQuarantineReason(message: ProtectedMail): QuarantineGroup[] {
   return [...groups.values()];
 }
 
-function protectionLabel(copy: ProtectedMail['outgoing'][number]['copy']): string {
+function formatProtectionLabel(copy: ProtectedMail['outgoing'][number]['copy']): string {
   const { sign, encrypt } = copy.protection;
   if (copy.untouched && encrypt !== 'tls') return 'untouched';
   if (encrypt === 'pdf') return sign ? `pdf, carrier signed with ${sign}` : 'pdf';
@@ -323,7 +325,7 @@ function buildNoticeCopy(
   const isWrittenByGateway = kind === 'notice' || message.facts.zone === 'inside';
   const header = buildQueueHeader(message, queueId, envelope, zone, kind);
   const reported = kind === 'mail' &&
-    notice.standsForMessage && {
+    notice.reportQuotesOriginal && {
       reportsOn: encodeReportedFields(message),
       ...(message.header.tlsFailure !== undefined &&
         ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
@@ -337,7 +339,7 @@ function buildNoticeCopy(
       ...header,
       ...reported,
       ...routeOption(ownCopy),
-      ...(ownCopy && distrustsServer(message, ports) && { verifiesApprovedRoute: true }),
+      ...(ownCopy && requiresVerifiedRoute(message, ports) && { verifiesApprovedRoute: true }),
     },
     pieces,
     ...(isWrittenByGateway && { writtenBy: 'gateway' }),
@@ -351,7 +353,7 @@ function collectNotes(copies: RecipientResult['copies']): Reason[] {
 
 function buildRecipientReport(
   plan: RecipientPlan,
-  { held, returned, copies: planned }: RecipientResult,
+  { quarantined, bounced, copies: planned }: RecipientResult,
   copies: RecipientReport['copies'],
   facts: RecipientFacts | undefined,
 ): RecipientReport {
@@ -361,8 +363,8 @@ function buildRecipientReport(
     ...missingKeyNotes(plan, facts),
     ...collectNotes(planned),
   ]);
-  if (held) return { recipient, rule, ...reasons, end: 'hold', why: held.reason, copies };
-  const bounce = returned ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);
+  if (quarantined) return { recipient, rule, ...reasons, end: 'hold', why: quarantined.reason, copies };
+  const bounce = bounced ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);
   if (bounce) return { recipient, rule, ...reasons, end: 'back-to-sender', why: bounce.failure, copies };
   const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
   return { recipient, rule, ...reasons, end, why: '', copies };
@@ -379,7 +381,7 @@ function ignoresTlsPolicy({ header, entity }: ProtectedMail, { settings }: Pipel
   return firstValue(entity.header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
 
-const distrustsServer = (message: ProtectedMail, ports: PipelinePorts): boolean =>
+const requiresVerifiedRoute = (message: ProtectedMail, ports: PipelinePorts): boolean =>
   message.header.tlsFailure !== undefined && !ignoresTlsPolicy(message, ports);
 
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
@@ -395,7 +397,7 @@ function bufferIfSmall(copy: OutgoingCopy): { readonly isSmall: boolean; readonl
   return { isSmall: false, copy: { ...copy, pieces: prependChunks(buffered, pieces) } };
 }
 
-/** Without the first outcome, a PDF may have another password, and so links to another mailbox than before. */
+/** Marks online PDF copies as unsent: without the first run's outcome, the password and thus the mailbox may differ. */
 function withoutOnlineCopies(
   progressEntries: ReadonlySet<string>,
   entries: EnqueueResult['entries'],
@@ -423,10 +425,11 @@ export function unsentCopies(
   const unsent = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
     const { followedBy, ...withoutFollowUps } = copy;
-    const next = (followedBy ?? []).filter((followUp) => !isSent(followUp));
-    const remaining = next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps;
+    const unsentFollowUps = (followedBy ?? []).filter((followUp) => !isSent(followUp));
+    const remaining =
+      unsentFollowUps.length > 0 ? { ...withoutFollowUps, followedBy: unsentFollowUps } : withoutFollowUps;
     if (isSent(copy))
-      for (const followUp of next)
+      for (const followUp of unsentFollowUps)
         unsent.set(followUp.header.queueId, {
           ...followUp,
           header: { ...followUp.header, createdAtMs: Date.now() },

@@ -11,7 +11,7 @@ import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
-import { visibleRecipients } from '#domain/mail/classify.ts';
+import { findVisibleRecipients } from '#domain/mail/classify.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -50,7 +50,7 @@ export async function bounceManually(
       senderLanguage: facts.senderLanguage ?? undefined,
       senderNotices: facts.senderNotices,
       externalSender: facts.externalSender,
-      visible: visibleRecipients(entity.header),
+      visibleRecipients: findVisibleRecipients(entity.header),
       outgoing: [],
       domainOwners: facts.domainOwners,
       isSecret: true,
@@ -58,12 +58,12 @@ export async function bounceManually(
     ports,
   );
   const bouncedSet = new Set(bounced);
-  const others = recipients.filter((recipient) => !bouncedSet.has(recipient));
+  const notBounced = recipients.filter((recipient) => !bouncedSet.has(recipient));
   const reason = sender === null ? NO_SENDER : NOTIFY_NEVER;
   // The idempotent step comes first.
-  if (others.length > 0) {
+  if (notBounced.length > 0) {
     const { sendBack: _, ...rest } = header;
-    await writeToQuarantine(ports.settings.layout, rest, octets, others, { reason, waitsFor: [] });
+    await writeToQuarantine(ports.settings.layout, rest, octets, notBounced, { reason, waitsFor: [] });
   }
   if (report && !ports.progressEntries.has(report.header.queueId)) await ports.queue.write([report]);
   return {
@@ -98,8 +98,8 @@ function parseHeaderOnly(octets: Octets): MimeEntity {
   const ends = ['\r\n\r\n', '\n\n'].map((end) => head.indexOf(end)).filter((index) => index !== -1);
   const header = head.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : head.length);
   for (const bytes of [header, Buffer.alloc(0)]) {
-    const parsing = parseMime(toOctets(bytes));
-    if (parsing.kind === 'continue') return parsing.mail;
+    const parsed = parseMime(toOctets(bytes));
+    if (parsed.kind === 'continue') return parsed.mail;
   }
   throw new Error('cannot parse an empty header');
 }

@@ -9,7 +9,7 @@ import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { buildQueueId, type QueueHeader, type ReportTexts } from '#node/storage/queue/queue-header.ts';
-import { type PipelinePorts, runIdParts } from '../contracts/ports.ts';
+import { getRunIdParts, type PipelinePorts } from '../contracts/ports.ts';
 
 /** A TLS-bound copy and each later run get their own ids, because `send` drops a file whose id it has finished. */
 export const deriveEntryId = (
@@ -18,7 +18,7 @@ export const deriveEntryId = (
   names: readonly string[],
   tlsLevel?: string,
 ): string =>
-  buildQueueId(header.spoolId, index, names, [...(tlsLevel ? [tlsLevel] : []), ...runIdParts(header)]);
+  buildQueueId(header.spoolId, index, names, [...(tlsLevel ? [tlsLevel] : []), ...getRunIdParts(header)]);
 
 export function buildQueueHeader(
   message: Pick<ProtectedMail, 'header' | 'senderLanguage' | 'senderNotices' | 'domainOwners'>,
@@ -40,12 +40,14 @@ export function buildQueueHeader(
     ...(message.senderLanguage && { language: message.senderLanguage }),
     ...reportsFromOption(message),
     ...(kind === 'mail' &&
-      message.senderNotices && { reports: reportTexts(message.senderNotices, message.senderLanguage) }),
+      message.senderNotices && {
+        reports: getCustomReportTexts(message.senderNotices, message.senderLanguage),
+      }),
   };
 }
 
 /** The custom report texts in the languages used for this sender. Built-in texts are omitted. */
-function reportTexts(template: NoticeTemplate, language: Language | undefined): ReportTexts {
+function getCustomReportTexts(template: NoticeTemplate, language: Language | undefined): ReportTexts {
   const isCustom = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
   return Object.fromEntries(
     reportLanguages(language).map((reportLanguage) => {
@@ -73,10 +75,11 @@ function reportsFromOption({ header, domainOwners }: Pick<ProtectedMail, 'header
  */
 export function withReportedAddress(
   recipient: EnvelopeRecipient,
-  message: Pick<ProtectedMail, 'externalSender' | 'visible'>,
+  message: Pick<ProtectedMail, 'externalSender' | 'visibleRecipients'>,
   ports: Pick<PipelinePorts, 'settings'>,
 ): EnvelopeRecipient {
-  if (!message.externalSender || message.visible.has(addressKey(recipient.address))) return recipient;
+  if (!message.externalSender || message.visibleRecipients.has(addressKey(recipient.address)))
+    return recipient;
   const { hostname } = ports.settings;
   return { ...recipient, knownAs: message.externalSender.wroteTo ?? `undisclosed-recipient@${hostname}` };
 }

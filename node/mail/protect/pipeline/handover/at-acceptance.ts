@@ -54,7 +54,7 @@ export async function reconstructDecisions(
   const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
   const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);
   for (const plan of plans) {
-    if (!isAdopted && awaitsResponse(plan)) continue; // It has been waiting for that response.
+    if (!isAdopted && awaitsLookupResult(plan)) continue; // It has been waiting for that response.
     const decision = toFirstDecision(searched, plan, getRuleSet(plan.recipient));
     const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
     // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
@@ -64,16 +64,16 @@ export async function reconstructDecisions(
       methods.includes('tls') &&
       !message.facts.isEncrypted &&
       planLevel(plan) === PROTECTION_LEVEL.unencrypted;
-    if (isStopped(plan) && endsByRule(plan))
+    if (isStopped(plan) && isStoppedByRule(plan))
       decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
     else if (mayHaveUsedTls) decisions.set(plan.recipient, { ...decision, obstacle: 'unknown' });
     else if (methods.length + decision.encrypted.length > 0) decisions.set(plan.recipient, decision);
   }
-  if (!plans.some(awaitsResponse)) reconstructed.set(key, decisions);
+  if (!plans.some(awaitsLookupResult)) reconstructed.set(key, decisions);
   return decisions;
 }
 
-const awaitsResponse = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean =>
+const awaitsLookupResult = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean =>
   Boolean(inDoubt ?? awaitsLookup);
 
 /** Null if no rule set had been published by then, or if it is unknown which. */
@@ -99,7 +99,7 @@ async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, call
 }
 
 /** Whether the rules stop the message, whatever keys the recipient has. */
-function endsByRule({ end }: RecipientPlan): boolean {
+function isStoppedByRule({ end }: RecipientPlan): boolean {
   if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(USER_UNKNOWN);
   if (end.kind === 'back-to-sender')
     return end.failure === 'no-rule-matches' || end.failure === 'mistyped-command';

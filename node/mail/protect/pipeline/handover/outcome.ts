@@ -51,7 +51,7 @@ export interface QueuedCopy {
   readonly replicaIds?: readonly string[];
 }
 
-/** Identifies the passwords that open the recipient's copies. */
+/** Identifies the passwords that open the recipient's copies. `opened`: the event version that created the account. */
 export interface Access {
   readonly pdf?: { readonly stream: string; readonly version: number };
   readonly mailbox?: { readonly stream: string; readonly opened: number; readonly version: number };
@@ -101,8 +101,8 @@ export function describeOutcome(
 }
 
 function describeAccess({ passwords, mailboxes }: RewrittenMail, recipient: string): Access {
-  const pdf = passwords.get(recipient)?.answer;
-  const mailbox = mailboxes.get(recipient)?.answer;
+  const pdf = passwords.get(recipient)?.response;
+  const mailbox = mailboxes.get(recipient)?.response;
   return {
     ...(pdf?.kind === 'ready' && { pdf: { stream: pdf.stream, version: pdf.version } }),
     ...(mailbox?.kind === 'ready' && {
@@ -115,7 +115,7 @@ function describeAccess({ passwords, mailboxes }: RewrittenMail, recipient: stri
  * Reduces the outcomes, oldest first, to what remains for `pendingRecipients`. `progressEntries` has the queue entries
  * that have left. A later run replaces an earlier one, except for the copies that it did not make again.
  */
-export function unfinishedOutcomes(
+export function filterUnfinishedOutcomes(
   outcomes: readonly Outcome[],
   pendingRecipients: ReadonlySet<string>,
   progressEntries: ReadonlySet<string>,
@@ -139,8 +139,8 @@ export function unfinishedOutcomes(
           [...queueIds, ...replicaIds].every((queueId) => progressEntries.has(queueId));
         return !isSent && !later.some((replaces) => replaces(deliverTo));
       });
-      const held = later.length > 0 ? undefined : recipient.held;
-      if (queued.length > 0 || held) recipients.push({ ...recipient, queued, held });
+      const quarantine = later.length > 0 ? undefined : recipient.held;
+      if (queued.length > 0 || quarantine) recipients.push({ ...recipient, queued, held: quarantine });
       const ownAddresses = new Set(plan.copies.map(({ deliverTo }) => deliverTo));
       const replaces = (address: string): boolean =>
         ownAddresses.has(address) ||

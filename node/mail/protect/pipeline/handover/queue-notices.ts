@@ -4,11 +4,11 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { directClaim } from '#domain/mail/author.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { addLoopMarks } from '../enqueue/cloud-marks.ts';
-import { unsentNotices } from './sealed-outcome.ts';
+import { listUnsentNotices } from './sealed-outcome.ts';
 
 /** Returns their queue ids. */
 export async function queueUnsentNotices(header: SpoolHeader, ports: PipelinePorts): Promise<string[]> {
-  const notices = unsentNotices(header, ports.progressEntries);
+  const notices = listUnsentNotices(header, ports.progressEntries);
   if (notices.length === 0) return [];
   const { zone, listener, cloud, receivedAtMs } = header.session;
   const facts = await ports.callMain('facts', {

@@ -49,7 +49,7 @@ export async function resumeRun(
   const firstDecisions = new Map<string, FirstDecision>();
   for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
   const rewrite = (recipients: readonly ResumedRecipient[]): Promise<RewrittenMail> => {
-    const plans = recipients.map((recipient) => ({ ...resumedPlan(recipient), end: DELIVERED }));
+    const plans = recipients.map((recipient) => ({ ...toResumedPlan(recipient), end: DELIVERED }));
     return rewriteMessage({ ...withFirstDecisions(message, firstDecisions), plans }, context, ports);
   };
 
@@ -88,12 +88,12 @@ export async function resumeRun(
         ...quarantine,
         recipient: findByAddress(message.header.envelope.recipients, address)!,
       });
-    const decision = remainingDecision(failed.has(address) ? { ...recipient, copies: [] } : recipient);
+    const decision = getRemainingDecision(failed.has(address) ? { ...recipient, copies: [] } : recipient);
     if (decision) decisions.set(address, decision);
   }
   return {
     rewritten,
-    mail: { ...result, plans: recipients.map(resumedPlan), quarantined },
+    mail: { ...result, plans: recipients.map(toResumedPlan), quarantined },
     decisions,
     ruleSetRef: (address) => byRecipient.get(address)!.ruleSet,
     record: outcome.record,
@@ -101,7 +101,7 @@ export async function resumeRun(
   };
 }
 
-const plannedCopy = ({ plan }: RecipientOutcome, { pass }: QueuedCopy): Copy => plan.copies[pass]!;
+const getPlannedCopy = ({ plan }: RecipientOutcome, { pass }: QueuedCopy): Copy => plan.copies[pass]!;
 
 /**
  * Also removes other copies for the same address, because a new decision makes all of them. A copy that only some
@@ -112,21 +112,24 @@ function withoutCopies(
   isUnusable: (copy: Copy) => boolean,
   progressEntries: ReadonlySet<string>,
 ): ResumedRecipient {
-  const unusable = copies.filter((copy) => isUnusable(plannedCopy(original, copy)));
+  const unusable = copies.filter((copy) => isUnusable(getPlannedCopy(original, copy)));
   const { delivered = [], lost = [] } = Object.groupBy(unusable, (copy) =>
-    isOnOneServer(copy, progressEntries) ? 'delivered' : 'lost',
+    isStoredOnAnyServer(copy, progressEntries) ? 'delivered' : 'lost',
   );
-  const addresses = new Set(lost.map((copy) => plannedCopy(original, copy).deliverTo));
+  const addresses = new Set(lost.map((copy) => getPlannedCopy(original, copy).deliverTo));
   const queued = original.queued.filter((copy) => !delivered.includes(copy));
   return {
     original: { ...original, queued },
     copies: copies.filter(
-      (copy) => queued.includes(copy) && !addresses.has(plannedCopy(original, copy).deliverTo),
+      (copy) => queued.includes(copy) && !addresses.has(getPlannedCopy(original, copy).deliverTo),
     ),
   };
 }
 
-function isOnOneServer({ queueIds, replicaIds }: QueuedCopy, progressEntries: ReadonlySet<string>): boolean {
+function isStoredOnAnyServer(
+  { queueIds, replicaIds }: QueuedCopy,
+  progressEntries: ReadonlySet<string>,
+): boolean {
   const sentReplicas = replicaIds?.filter((replicaId) => progressEntries.has(replicaId));
   if (!sentReplicas) return false;
   return queueIds.every(
@@ -134,13 +137,13 @@ function isOnOneServer({ queueIds, replicaIds }: QueuedCopy, progressEntries: Re
   );
 }
 
-function resumedPlan({ original, copies }: ResumedRecipient): RecipientPlan {
+function toResumedPlan({ original, copies }: ResumedRecipient): RecipientPlan {
   const { keysApart: _, ...plan } = original.plan;
   const steps = plan.reasons.filter((step) => typeof step === 'string' || step.code !== RESUMED);
   const lost = copies.length < original.queued.length ? [reason('step.firstDecision.unusable')] : [];
   return {
     ...plan,
-    copies: copies.map((copy) => plannedCopy(original, copy)),
+    copies: copies.map((copy) => getPlannedCopy(original, copy)),
     reasons: [...steps, reason(RESUMED), ...lost],
   };
 }
@@ -161,9 +164,9 @@ const needsPassword = ({ protection: { encrypt }, linksFiles }: Copy): boolean =
 
 /** False if the copy would need a password that the first run's notice does not account for. */
 function hasSameAccess({ plan, access }: RecipientOutcome, { passwords, mailboxes }: RewrittenMail): boolean {
-  const pdf = passwords.get(plan.recipient)?.answer;
-  const mailbox = mailboxes.get(plan.recipient)?.answer;
-  if (pdf?.kind === 'waits' || mailbox?.kind === 'waits') return false;
+  const pdf = passwords.get(plan.recipient)?.response;
+  const mailbox = mailboxes.get(plan.recipient)?.response;
+  if (pdf?.kind === 'deferred' || mailbox?.kind === 'deferred') return false;
   if (pdf && (pdf.stream !== access.pdf?.stream || pdf.version !== access.pdf.version)) return false;
   if (!mailbox || !access.mailbox) return !mailbox;
   const isSameAccount = mailbox.stream === access.mailbox.stream && mailbox.opened === access.mailbox.opened;
@@ -206,11 +209,11 @@ function resolveQuarantine(
 }
 
 /** A new decision makes only the copies that could not be made here. */
-function remainingDecision({ original, copies }: ResumedRecipient): FirstDecision | undefined {
+function getRemainingDecision({ original, copies }: ResumedRecipient): FirstDecision | undefined {
   const { decision, plan, queued, held: quarantine } = original;
   if (!decision || quarantine) return decision;
   const lost = new Set(
-    queued.filter((copy) => !copies.includes(copy)).map((copy) => plannedCopy(original, copy).deliverTo),
+    queued.filter((copy) => !copies.includes(copy)).map((copy) => getPlannedCopy(original, copy).deliverTo),
   );
   const addresses = new Set([...(decision.served ?? []), ...plan.copies.map(({ deliverTo }) => deliverTo)]);
   return {

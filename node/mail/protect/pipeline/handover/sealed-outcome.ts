@@ -82,7 +82,7 @@ export function sealNotices(header: SpoolHeader, notices: readonly OutgoingCopy[
 export const openOutcomes = (header: SpoolHeader, progressEntries: ReadonlySet<string>): Outcome[] =>
   extractOutcomes(progressEntries).flatMap((sealed) => unseal<Outcome>(header, 'outcome', sealed) ?? []);
 
-export function unsentNotices(header: SpoolHeader, progressEntries: ReadonlySet<string>): OutgoingCopy[] {
+export function listUnsentNotices(header: SpoolHeader, progressEntries: ReadonlySet<string>): OutgoingCopy[] {
   const stored = extractNotices(progressEntries).flatMap(
     (sealed) => unseal<StoredNotice[]>(header, 'notices', sealed) ?? [],
   );

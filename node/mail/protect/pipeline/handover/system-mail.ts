@@ -12,7 +12,7 @@ import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { deriveId, extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { createHoldRestorer } from './queue-holds.ts';
 
-const TIMELESS_ULID = '0'.repeat(26);
+const ZERO_ULID = '0'.repeat(26);
 
 interface SystemMailFile {
   readonly header: SpoolHeader;
@@ -27,16 +27,16 @@ interface SystemMailFile {
  */
 export function systemMailId(entries: readonly QueueCopy[]): string {
   const queueIds = entries.map(({ header }) => (header.then?.[0]?.header ?? header).queueId);
-  return deriveId(TIMELESS_ULID, queueIds.join(' '));
+  return deriveId(ZERO_ULID, queueIds.join(' '));
 }
 
 /** A cluster tracks queue entries by their names, so they are renamed after the spool file. Their trace stays the same. */
 export function packSystemMail(
   spoolId: string,
-  unnamed: readonly QueueCopy[],
+  entries: readonly QueueCopy[],
   nowMs: number,
 ): SystemMailFile {
-  const stored = unnamed.map(({ header, pieces }) => ({
+  const stored = entries.map(({ header, pieces }) => ({
     header: renameHeader(header, spoolId),
     mail: Buffer.concat([...pieces]).toString('base64'),
   }));
@@ -96,8 +96,8 @@ export function listUnsentSystemMail(
   nowMs: number,
 ): UnsentSystemMail {
   const stored = JSON.parse(Buffer.concat([...octets.chunks()]).toString('utf8')) as FollowUpMessage[];
-  const { left = new Set<string>(), bounced = new Set<string>() } = progress ?? {};
-  const onHold = extractOnHoldParts(left);
+  const { sentIds = new Set<string>(), bounced = new Set<string>() } = progress ?? {};
+  const onHold = extractOnHoldParts(sentIds);
   const restoreHold = createHoldRestorer(onHold);
   const stopped = onHold.union(bounced);
   const isAddressedTo = (addresses: ReadonlySet<string>, { kind, envelope }: QueueHeader): boolean =>
@@ -107,13 +107,14 @@ export function listUnsentSystemMail(
     header: { then: followUps = [], ...header },
     mail,
   }: FollowUpMessage): FollowUpMessage[] {
-    const then = followUps.flatMap(filterUnsent);
-    if (left.has(header.queueId))
-      return then.map((next) => ({ ...next, header: { ...next.header, createdAtMs: nowMs } }));
+    const unsentFollowUps = followUps.flatMap(filterUnsent);
+    if (sentIds.has(header.queueId))
+      return unsentFollowUps.map((next) => ({ ...next, header: { ...next.header, createdAtMs: nowMs } }));
     if ((header.expiresAtMs ?? Infinity) < nowMs) return []; // Such as a sign-in code.
     const remaining: QueueHeader = {
       ...restoreHold(header),
-      ...(then.length > 0 && { then }),
+      // biome-ignore lint/suspicious/noThenProperty: the stored name of the follow-up messages; it is never a function
+      ...(unsentFollowUps.length > 0 && { then: unsentFollowUps }),
       ...(isAddressedTo(stopped, header) && { onHold: true }),
     };
     return [{ header: remaining, mail }];

@@ -55,7 +55,7 @@ export async function decryptItems(
     ? [{ kind: 'message', octets: mail.octets, name: '' }]
     : findForwardedItems(mail);
   const items: DecryptedItem[] = [];
-  for (let tried = 0; tried < ITEMS_MAX; tried++) {
+  for (let attempts = 0; attempts < ITEMS_MAX; attempts++) {
     const item = pending.shift();
     if (!item) break;
     let isUnconfirmed = false;

@@ -2,7 +2,7 @@
 
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import { classify } from '../classify/gather-facts.ts';
@@ -13,7 +13,7 @@ import type { KeyResolver, UnwrapPorts } from '../decrypt/layer.ts';
 
 export interface OldMessage {
   readonly content: MailContent;
-  /** Whose incoming mail it is. */
+  /** The user who received the message. */
   readonly recipient: string;
   /** The request's spool header. The envelope is replaced, and the session counts as external. */
   readonly header: SpoolHeader;
@@ -34,7 +34,7 @@ export type DecryptionOutcome =
 
 export interface DecryptedMessage extends PolicyContext<PolicySnapshot> {
   readonly mail: DecryptedMail;
-  readonly version: Version;
+  readonly version: MessageVersion;
   readonly outcome: DecryptionOutcome;
 }
 
@@ -56,7 +56,7 @@ export async function decryptOldMessage(
     session: { ...session, zone: 'outside', authenticatedAs: null },
   };
   const context = await classify({ ...content, header: incoming }, requestFacts, (addresses) =>
-    ports.callMain('people', { addresses }),
+    ports.callMain('lookUpUsers', { addresses }),
   );
   // The keys of a mail domain that has since been removed still decrypt.
   const recipients = context.facts.recipients.flatMap((keys) =>
@@ -76,7 +76,7 @@ export async function decryptOldMessage(
 
 /** An old message must not bring back a sender's old keys or algorithms. */
 const withoutLearning = (callMain: CallMain): CallMain =>
-  withOverrides(callMain, { announced: () => null, sentKey: () => null });
+  withOverrides(callMain, { announceSigner: () => null, sentKey: () => null });
 
 function toOutcome({ layers, encryption }: Verdict): DecryptionOutcome {
   if (encryption === 'none') return 'not-encrypted';

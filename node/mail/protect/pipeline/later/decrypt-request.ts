@@ -23,7 +23,7 @@ import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Classified, classify } from '../classify/gather-facts.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport, RecipientReport } from '../contracts/report.ts';
 import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import { enqueueMessage } from '../enqueue/enqueue.ts';
@@ -34,7 +34,7 @@ import { buildOwnerCopy, DECRYPT_MARK, type OwnerCopy } from './owner-copy.ts';
 
 const LABEL_CHARS_MAX = 100;
 
-type Request = Classified<PolicySnapshot>;
+type ClassifiedRequest = Classified<PolicySnapshot>;
 
 interface ItemResult extends Omit<DecryptedItem, 'outcome'> {
   readonly outcome: DecryptedItem['outcome'] | 'refused';
@@ -63,7 +63,7 @@ export async function prepareDecryptReply(
 
 async function enqueueReply(
   { header, entity, octets }: ParsedMail,
-  request: Request,
+  request: ClassifiedRequest,
   result: RequestOutcome,
   isRetry: boolean,
   ports: PipelinePorts,
@@ -118,13 +118,13 @@ async function identifyOwner(
   parsed: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
   { callMain }: PipelinePorts,
-): Promise<{ readonly request: Request; readonly owner: string | null }> {
+): Promise<{ readonly request: ClassifiedRequest; readonly owner: string | null }> {
   const { envelope, session } = parsed.header;
-  const classifyAs = (sender: string | null): Promise<Request> =>
+  const classifyAs = (sender: string | null): Promise<ClassifiedRequest> =>
     classify(
       { ...parsed, header: { ...parsed.header, envelope: { ...envelope, sender } } },
       requestFacts,
-      (addresses) => callMain('people', { addresses }),
+      (addresses) => callMain('lookUpUsers', { addresses }),
     );
   const [resentFrom = null] = getHeaderAddresses(parsed.entity.header, ['resent-from']);
   const isInternal = session.zone === 'inside' && session.cloud?.by !== 'stranger';
@@ -147,7 +147,7 @@ const isAutomaticRequest = (sender: string | null, header: Header): boolean =>
 
 async function processRequest(
   { header, entity }: ParsedMail,
-  request: Request,
+  request: ClassifiedRequest,
   owner: string | null,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: PipelinePorts,
@@ -222,10 +222,10 @@ async function buildReply(
   to: string,
   kind: 'held' | 'results',
   paragraphs: readonly string[],
-  { mail, facts }: Request,
+  { mail, facts }: ClassifiedRequest,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const quota = await ports.callMain('alertTurn', { to: addressKey(to), rules: '\ndecrypt requests' });
+  const quota = await ports.callMain('takeAlertQuota', { to: addressKey(to), rules: '\ndecrypt requests' });
   if (quota.kind === 'silent') return [];
   const language = facts.senderLanguage ?? 'en';
   const t = noticeTexts(language);
@@ -241,7 +241,7 @@ async function buildReply(
       subject: t('decrypt.subject'),
       text: [...paragraphs, ...pause, t('sender.closing')].join('\n\n'),
     },
-    messageId: noticeId(mail, [key, to], ports),
+    messageId: buildNoticeMessageId(mail, [key, to], ports),
     isReply: true,
     original: mail.entity.header,
     mark: DECRYPT_MARK,

@@ -12,10 +12,10 @@ import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import { NOTICE_HEADER } from '#domain/mail/notices/notice.ts';
-import type { DecryptedMail, ProtectedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, MessageVersion, ProtectedMail } from '#domain/mail/stages.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseContent, withContent } from '../content/content.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import { planMessage } from '../plan/decide.ts';
 import { waitForDirectory } from '../plan/pending-lookups.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
@@ -108,11 +108,11 @@ const isReadableBy = (owner: string, { protection: { encrypt }, ...copy }: Copy)
  * shown as from the decrypt address.
  */
 function asNewMessage(
-  version: Version,
+  version: MessageVersion,
   message: DecryptedMail,
   itemIndex: number,
   ports: PipelinePorts,
-): Version {
+): MessageVersion {
   const { octets, entity } = version;
   const { spoolId, session } = message.header;
   const [original] = /<[!-;=?-~]{1,250}>/.exec(firstValue(entity.header, 'message-id') ?? '') ?? [];
@@ -123,7 +123,7 @@ function asNewMessage(
       'Received',
       `by ${ports.settings.hostname} id ${spoolId} ${FROM_OUTSIDE}; ${formatHeaderDate(session.receivedAtMs)}`,
     ),
-    structuredField('Message-ID', noticeId(message, ['decrypted', String(itemIndex)], ports)),
+    structuredField('Message-ID', buildNoticeMessageId(message, ['decrypted', String(itemIndex)], ports)),
     ...(original && !isInThread ? [structuredField('References', original)] : []),
     structuredField('Auto-Submitted', 'auto-replied'),
     ...(hasAuthor ? [] : [addressField('From', ports.settings.decryptAddress ?? '')]),

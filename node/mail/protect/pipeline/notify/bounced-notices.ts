@@ -3,7 +3,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
-import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { MailReport } from '../contracts/report.ts';
 
@@ -19,7 +19,7 @@ export function detectBouncedNotice({
   const failed = bounce.recipients.find(({ action }) => action === 'failed');
   if (!notice || !failed) return {};
   // The trace of an invented message from the future would never expire.
-  if ((spooledAtMs(notice.message ?? '') ?? 0) > header.session.receivedAtMs + DAY_MS) return {};
+  if ((parseSpoolIdTime(notice.message ?? '') ?? 0) > header.session.receivedAtMs + DAY_MS) return {};
   const result = { event: 'bounced', nextHop: '', reply: failed.status } as const;
   return {
     bouncedNotice: { ...notice, sender: recipients[0]?.address ?? '', recipient: failed.address, result },

@@ -1,7 +1,7 @@
 /** Determines whether to notify the author of a message that its content caused its encryption or stopped it. */
 import type { Language } from '#domain/kernel/language.ts';
 import type { ClassifiedMail, PlannedMail } from '#domain/mail/stages.ts';
-import { contentExplanation } from '#domain/partners/notices/content-explanation.ts';
+import { formatContentExplanation } from '#domain/partners/notices/content-explanation.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -13,8 +13,8 @@ const reportableFindings = ({ content }: RecipientPlan): readonly RuleFinding[] 
 const isEncrypted = ({ copies }: RecipientPlan): boolean =>
   copies.some(({ protection }) => protection.encrypt !== null);
 
-/** For a notice that is sent for any reason. */
-export const explainedFindings = ({ plans }: Pick<PlannedMail, 'plans'>): RuleFinding[] =>
+/** The findings to mention in a sender's notice, whatever caused that notice. */
+export const listExplainedFindings = ({ plans }: Pick<PlannedMail, 'plans'>): RuleFinding[] =>
   plans.filter((plan) => plan.end.kind !== 'delivered' || isEncrypted(plan)).flatMap(reportableFindings);
 
 /** Whether the content alone causes a notice. A bounce needs none, because it carries the explanation itself. */
@@ -30,7 +30,7 @@ export async function takeContentNoticeQuota(
   );
   if (!isStopped && !explained.some(isEncrypted)) return { kind: 'silent' };
   // Counted separately, so that notices about encrypted messages cannot use up the more important ones.
-  return callMain('alertTurn', { to, rules: isStopped ? 'content stopped' : 'content encrypted' });
+  return callMain('takeAlertQuota', { to, rules: isStopped ? 'content stopped' : 'content encrypted' });
 }
 
 /** For the bounce, which goes to the envelope sender. Absent unless that is one of our users. */
@@ -40,6 +40,6 @@ export function bounceExplanation(
 ): { readonly explanation?: Record<Language, string> } {
   const findings = reportableFindings(plan);
   if (findings.length === 0 || facts.author === null || !facts.senderIsOurs) return {};
-  const text = (language: Language): string => contentExplanation(language, findings);
+  const text = (language: Language): string => formatContentExplanation(language, findings);
   return { explanation: { en: text('en'), de: text('de'), nl: text('nl'), fr: text('fr') } };
 }

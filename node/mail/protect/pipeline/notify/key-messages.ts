@@ -13,7 +13,7 @@ import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/planning/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { buildNoticeMessageId } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { parseContent } from '../content/content.ts';
 import { selectKeyFiles } from '../content/key-files.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -46,7 +46,7 @@ export async function buildKeyMessages(
           .map((textLanguage) => noticeTexts(textLanguage)('publicKeys.text', { owner }))
           .join('\n\n--\n\n'),
       },
-      messageId: noticeId(message, [key], ports),
+      messageId: buildNoticeMessageId(message, [key], ports),
     });
     const body = parseContent(toOctets(concatChunks(text)));
     const withKeys = body && parseContent(attachFiles(body.octets, body.entity, files, newBoundary));

@@ -14,12 +14,13 @@ import type { PipelinePorts } from '../contracts/ports.ts';
 
 type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
 
-/** What a webmail copy is, if the recipient also gets an email. */
+/** The role of a webmail copy that accompanies an email: the PDF's online copy, or the linked files. */
 export function getOnlinePart(copy: Copy, plan: RecipientPlan | undefined): OnlinePart | undefined {
   const isPdf = plan?.copies.some(
     (planned) => planned.deliverTo === copy.deliverTo && planned.protection.encrypt === 'pdf',
   );
-  return isPdf ? 'pdf' : copy.linksFiles ? 'files' : undefined;
+  if (isPdf) return 'pdf';
+  return copy.linksFiles ? 'files' : undefined;
 }
 
 const waitsForMailbox = ({ quarantined }: MessageWithoutNotices): boolean =>
@@ -67,9 +68,11 @@ export async function offerRecall(
     spoolId: message.header.spoolId,
     copies,
   });
-  const [untilMs, other] = new Set(online.map((copy) => copy.untilMs));
+  const [untilMs, differentUntilMs] = new Set(online.map((copy) => copy.untilMs));
   const expiresAt =
-    untilMs && other === undefined ? formatZonedTime(untilMs, language, resolveTimeZone(settings)) : null;
+    untilMs && differentUntilMs === undefined
+      ? formatZonedTime(untilMs, language, resolveTimeZone(settings))
+      : null;
   // A message that is released in parts causes several notices, and `all` does not tell them apart.
   const suffix = reference.includes('.all.') ? `.${messageId.slice(1, 9)}` : '';
   return {

@@ -3,7 +3,7 @@
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-message.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';
 import { composeNotice, findDisplayNames, getNoticeSigning } from './compose-notice.ts';
 
@@ -16,8 +16,8 @@ export async function buildPdfInvitations(
   const sender = responsibleSender(message);
   if (sender === null) return [];
   const invitations: OutgoingNotice[] = [];
-  for (const [to, { answer: response }] of access) {
-    if (response.kind !== 'waits' || response.invitationLink === null) continue;
+  for (const [to, { response }] of access) {
+    if (response.kind !== 'deferred' || response.invitationLink === null) continue;
     const { partnerLanguage: language, invitationLink: link, untilMs } = response;
     const key = `pdf-invitation ${to}`;
     const names = findDisplayNames(message, sender, to);
@@ -34,11 +34,11 @@ export async function buildPdfInvitations(
         isReminder: false,
         timeZone: resolveTimeZone(ports.settings),
       }),
-      messageId: noticeId(message, [key, to], ports),
+      messageId: buildNoticeMessageId(message, [key, to], ports),
       original: message.entity.header,
       sign: getNoticeSigning(message, to),
     });
-    invitations.push({ key, kind: 'mail', sender, to, zone: 'outside', pieces, standsForMessage: true });
+    invitations.push({ key, kind: 'mail', sender, to, zone: 'outside', pieces, reportQuotesOriginal: true });
   }
   return invitations;
 }

@@ -18,10 +18,10 @@ import {
   reportDomain,
 } from '#domain/mail/notices/notice.ts';
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
-import { alertText } from '#domain/partners/notices/alert.ts';
+import { buildAlertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import { composeNotice } from './compose-notice.ts';
 
@@ -45,10 +45,10 @@ export async function buildRuleAlerts(
     if (isAutomated && (!isInternal || isFrom(message, to))) continue;
     const matchingPlans = pending.filter(({ asks }) => asks?.alertTo.includes(to));
     const ruleNotices = [...new Set(matchingPlans.map(toNoticeKey))];
-    const quota = await ports.callMain('alertTurn', { to, rules: ruleNotices.join('\n') });
+    const quota = await ports.callMain('takeAlertQuota', { to, rules: ruleNotices.join('\n') });
     if (quota.kind === 'silent') continue;
     const key = notified.length === 0 ? 'alert' : ruleNotices.join(' ');
-    const content = alertText({
+    const content = buildAlertText({
       language,
       sender: envelope.sender,
       recipients: matchingPlans.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
@@ -59,7 +59,7 @@ export async function buildRuleAlerts(
       customText: customTexts?.alert,
       pause: quota.kind === 'pause' ? quota : null,
     });
-    const messageId = noticeId(message, [key, to], ports);
+    const messageId = buildNoticeMessageId(message, [key, to], ports);
     const pieces = await composeNotice(message, ports, {
       kind: 'alert',
       language,

@@ -15,19 +15,19 @@ import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#dom
 import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import { formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
 import {
+  buildSenderNotice,
   type NoticePassword,
   type RecipientOutcome,
   type SenderNotice,
-  senderNotice,
 } from '#domain/partners/webmail/sender-notice.ts';
-import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
+import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import { indexRecipientResults, type RecipientResult } from '../contracts/report.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { composeNotice } from './compose-notice.ts';
-import { explainedFindings, takeContentNoticeQuota } from './content-notice.ts';
+import { listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
 import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
 
 type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
@@ -44,8 +44,9 @@ export async function buildSenderNotices(
   if (sender === null) return [];
   const hasPasswordUpdate =
     [...access.passwords.values()].some(
-      ({ answer }) => answer.kind === 'waits' || answer.isNew || answer.stated !== null,
-    ) || [...access.mailboxes.values()].some(({ answer }) => answer.kind === 'waits' || answer.isNew);
+      ({ response }) => response.kind === 'deferred' || response.isNew || response.stated !== null,
+    ) ||
+    [...access.mailboxes.values()].some(({ response }) => response.kind === 'deferred' || response.isNew);
   const { pdfWaited = false } = message.header;
   const wasReleased = pdfWaited && message.outgoing.length > 0;
   const quota = canNotify(message) ? await takeContentNoticeQuota(message, sender, ports) : null;
@@ -61,7 +62,7 @@ export async function buildSenderNotices(
   const isFollowedUp = acknowledges || message.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
   const notices: OutgoingNotice[] = [];
   for (const to of [sender, findAssistant(message)].filter((address) => address !== null)) {
-    const notice = await buildSenderNotice(
+    const notice = await composeSenderNotice(
       to,
       message,
       { ...access, pausedUntilMs },
@@ -90,7 +91,7 @@ function shouldAcknowledge(message: MessageWithoutNotices): boolean {
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
-async function buildSenderNotice(
+async function composeSenderNotice(
   sender: string,
   message: MessageWithoutNotices,
   access: Access & Pick<SenderNotice, 'pausedUntilMs'>,
@@ -99,22 +100,22 @@ async function buildSenderNotice(
   webmailUrl: string | null,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice> {
-  const responses = [...access.passwords.values()].map(({ answer }) => answer);
+  const responses = [...access.passwords.values()].map(({ response }) => response);
   const language = responses[0]?.senderLanguage ?? message.senderLanguage ?? 'en';
   // Distinct from the earlier notices that the message was waiting, or it would be dropped as a duplicate.
   const { envelope, pdfWaited, told: notified } = message.header; // legacy name
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
-  const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${newPasswordNames(access)}`;
+  const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
   const writtenAtMs =
     parseDateFieldMs(firstValue(message.entity.header, 'date') ?? '') ?? message.header.session.receivedAtMs;
   const getResult = indexRecipientResults(message);
   const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
   const fullSubject = removeCommands(message.facts.subject, commandWords);
   const subject = isHidden ? '' : fullSubject;
-  const findings = message.facts.author === null ? [] : explainedFindings(message);
+  const findings = message.facts.author === null ? [] : listExplainedFindings(message);
   const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, findOwningOrganisation(sender, message.domainOwners))}`;
-  const messageId = noticeId(message, [key, sender], ports);
+  const messageId = buildNoticeMessageId(message, [key, sender], ports);
   const offer = await offerRecall(
     message,
     { to: sender, subject, gateway, webmailUrl, language, messageId },
@@ -124,7 +125,7 @@ async function buildSenderNotice(
     address: recipient,
     outcome: toRecipientOutcome(recipient, getResult(recipient), message, access),
   }));
-  const { fromName, ...content } = senderNotice({
+  const { fromName, ...content } = buildSenderNotice({
     language,
     // The author did not ask for the encryption, and must be able to tell which message is meant.
     subject: findings.length > 0 ? fullSubject : subject,
@@ -137,7 +138,7 @@ async function buildSenderNotice(
     pausedUntilMs: access.pausedUntilMs,
     expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),
     numberOutcome: access.numberOutcome ?? null,
-    stated: responses.find(({ stated }) => stated !== null)?.stated ?? null,
+    subjectPasswordProblem: responses.find(({ stated }) => stated !== null)?.stated ?? null,
   });
   const pieces = await composeNotice(message, ports, {
     kind: 'acknowledge',
@@ -158,84 +159,89 @@ async function buildSenderNotice(
 
 /** Whether the recipient depends on a password that the sender is given now. */
 function needsPassword(outcome: RecipientOutcome): boolean {
-  if (outcome.kind === 'pdf' && outcome.password.kind === 'told') return true;
+  if (outcome.kind === 'pdf' && outcome.password.kind === 'disclosed') return true;
   const password = outcome.kind === 'webmail' ? outcome.password : outcome.files;
-  return password?.kind === 'told' && !outcome.codes?.length;
+  return password?.kind === 'disclosed' && !outcome.codes?.length;
 }
 
 /** A repeated run may need another new password, whose notice must not be dropped as a duplicate of the first. */
-function newPasswordNames({ passwords, mailboxes }: Access): string {
-  let names = '';
-  for (const { answer } of [...passwords.values(), ...mailboxes.values()]) {
-    if (answer.kind !== 'ready' || !answer.isNew) continue;
-    names += ` ${answer.stream}#${'version' in answer ? answer.version : answer.password}`;
+function formatNewPasswordIds({ passwords, mailboxes }: Access): string {
+  let ids = '';
+  for (const { response } of [...passwords.values(), ...mailboxes.values()]) {
+    if (response.kind !== 'ready' || !response.isNew) continue;
+    ids += ` ${response.stream}#${'version' in response ? response.version : response.password}`;
   }
-  return names;
+  return ids;
 }
 
 /** The outcome for a recipient, from their own copy or else the last redirected one. */
 function toRecipientOutcome(
   recipient: string,
-  { held: quarantined, returned: bounced, copies }: RecipientResult,
+  { quarantined, bounced, copies }: RecipientResult,
   message: MessageWithoutNotices,
   { passwords, mailboxes }: Access,
 ): RecipientOutcome {
   const mailbox = mailboxes.get(recipient);
   const pdf = passwords.get(recipient);
-  const deferral = [mailbox, pdf].find((entry) => entry?.answer.kind === 'waits')?.answer;
-  if (deferral?.kind === 'waits') {
-    return deferral.why === 'registration'
+  const deferral = [mailbox, pdf].find((entry) => entry?.response.kind === 'deferred')?.response;
+  if (deferral?.kind === 'deferred') {
+    return deferral.reason === 'registration'
       ? { kind: 'registration', until: deferral.untilMs }
       : { kind: 'waiting' };
   }
   if (quarantined) return { kind: 'held' };
   if (bounced) return { kind: 'returned' };
-  const last = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
-  if (!last) return { kind: 'deleted' };
-  const files = last.copy.linksFiles && mailbox ? { files: mailboxPassword(mailbox) } : {};
-  const isWithPdf = copies.some(({ copy }) => filesOpenLikePdf(copy)) && pdf?.mailbox !== undefined;
+  const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
+  if (!outgoingCopy) return { kind: 'deleted' };
+  const files = outgoingCopy.copy.linksFiles && mailbox ? { files: describeMailboxPassword(mailbox) } : {};
+  const isWithPdf = copies.some(({ copy }) => filesUsePdfPassword(copy)) && pdf?.mailbox !== undefined;
   const signIn =
-    last.copy.linksFiles || last.copy.protection.encrypt === 'webmail' ? mailboxSignIn(last.copy) : [];
+    outgoingCopy.copy.linksFiles || outgoingCopy.copy.protection.encrypt === 'webmail'
+      ? getMailboxSignInMethods(outgoingCopy.copy)
+      : [];
   const codes = signIn.includes('password') ? signIn.filter((method) => method !== 'password') : [];
   return {
-    ...deliveryOutcome(last, message, pdf, mailbox),
+    ...toDeliveryOutcome(outgoingCopy, message, pdf, mailbox),
     ...(mailbox && { codes }),
     ...(isWithPdf && { files: { kind: 'pdf' } }),
     ...files,
   };
 }
 
-function deliveryOutcome(
-  last: MessageWithoutNotices['outgoing'][number],
+function toDeliveryOutcome(
+  outgoingCopy: MessageWithoutNotices['outgoing'][number],
   message: MessageWithoutNotices,
   pdf: PdfAccess | undefined,
   mailbox: MailboxAccess | undefined,
 ): RecipientOutcome {
-  const { encrypt, sign } = last.copy.protection;
-  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: pdfPassword(pdf) };
-  if (encrypt === 'webmail' && mailbox) return { kind: 'webmail', password: mailboxPassword(mailbox) };
-  if (last.zone === 'inside') return { kind: 'inside' };
+  const { encrypt, sign } = outgoingCopy.copy.protection;
+  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: describePdfPassword(pdf) };
+  if (encrypt === 'webmail' && mailbox)
+    return { kind: 'webmail', password: describeMailboxPassword(mailbox) };
+  if (outgoingCopy.zone === 'inside') return { kind: 'inside' };
   const kind =
-    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls' ? encrypt : senderEncryption(message);
+    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls'
+      ? encrypt
+      : detectSenderEncryption(message);
   return { kind, isSigned: sign !== null || message.facts.isSigned };
 }
 
-function pdfPassword({ answer, password }: PdfAccess): NoticePassword {
-  if (answer.kind !== 'ready' || answer.origin === 'chosen') return { kind: 'chosen' };
-  if (password === null || !answer.isNew) return { kind: 'known' };
-  if (answer.origin === 'stated') return { kind: 'stated' };
-  if (answer.delivery !== 'sender') return { kind: answer.delivery };
-  return { kind: 'told', text: password, isRenewed: answer.isRenewed };
+function describePdfPassword({ response, password }: PdfAccess): NoticePassword {
+  if (response.kind !== 'ready' || response.origin === 'chosen') return { kind: 'chosen' };
+  if (password === null || !response.isNew) return { kind: 'known' };
+  if (response.origin === 'stated') return { kind: 'stated' };
+  if (response.delivery !== 'sender') return { kind: response.delivery };
+  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
 }
 
-function mailboxPassword({ answer, password }: MailboxAccess): NoticePassword {
-  if (answer.kind === 'ready' && answer.isCodeOnly && !answer.isNew) return { kind: 'code' };
-  if (answer.kind !== 'ready' || answer.isChosen) return { kind: 'chosen' };
-  if (!answer.isNew) return { kind: 'given' };
-  if (password === null) return { kind: answer.delivery === 'sms' ? 'sms' : 'messenger' };
-  return { kind: 'told', text: password, isRenewed: answer.isRenewed };
+function describeMailboxPassword({ response, password }: MailboxAccess): NoticePassword {
+  if (response.kind === 'ready' && response.isCodeOnly && !response.isNew) return { kind: 'code' };
+  if (response.kind !== 'ready' || response.isChosen) return { kind: 'chosen' };
+  if (!response.isNew) return { kind: 'given' };
+  if (password === null) return { kind: response.delivery === 'sms' ? 'sms' : 'messenger' };
+  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
 }
 
 /** A message that the author's client encrypted is not encrypted again. */
-const senderEncryption = ({ octets, entity }: MessageWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
+const detectSenderEncryption = ({ octets, entity }: MessageWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
   detectWholeEncryption(octets, entity) ?? 'clear';

@@ -12,9 +12,9 @@ import { firstValue, type Header, parseHeader } from '#domain/formats/mime/heade
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { buildChallengeResponse, parseChallengeToken } from '#domain/mail/acme-challenge.ts';
 import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
-import type { DecryptedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, MessageVersion, OutgoingNotice } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { buildNoticeMessageId } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -34,7 +34,7 @@ interface ChallengeOutcome {
   readonly notices: readonly OutgoingNotice[];
 }
 
-export async function answerChallenge(
+export async function respondToChallenge(
   message: DecryptedMail,
   plans: readonly RecipientPlan[],
   ports: PipelinePorts,
@@ -47,7 +47,7 @@ export async function answerChallenge(
   if (!plan || token === null) return unchanged;
   const challenge = { address: plan.recipient, from: message.from };
   if (!(await ports.callMain('challengeExpected', challenge))) return unchanged;
-  const problem = signedHeader(message, plan.recipient)
+  const problem = findSignedHeader(message, plan.recipient)
     ? null
     : await checkDkim(message, message.from, ports);
   const { spoolId } = message.header;
@@ -70,17 +70,17 @@ function findSoleAddresseePlan(
   message: DecryptedMail,
   plans: readonly RecipientPlan[],
 ): RecipientPlan | undefined {
-  const soleAddressees = new Map<Version | undefined, string | null>();
+  const soleAddressees = new Map<MessageVersion | undefined, string | null>();
   return plans.find(({ recipient }) => {
     const version = message.versions.get(recipient);
     if (!soleAddressees.has(version))
-      soleAddressees.set(version, onlyAddress(firstValue(effectiveHeader(message, recipient), 'to')));
+      soleAddressees.set(version, parseSingleAddress(firstValue(effectiveHeader(message, recipient), 'to')));
     return addressKey(recipient) === soleAddressees.get(version);
   });
 }
 
 /** The header, if an S/MIME signature protects it; otherwise null. */
-function signedHeader(message: DecryptedMail, recipient: string): Header | null {
+function findSignedHeader(message: DecryptedMail, recipient: string): Header | null {
   const version = message.versions.get(recipient);
   if (version?.verdict.signature !== 'valid') return null;
   const { entity, verdict } = version;
@@ -92,9 +92,9 @@ function signedHeader(message: DecryptedMail, recipient: string): Header | null 
 }
 
 const effectiveHeader = (message: DecryptedMail, recipient: string): Header =>
-  signedHeader(message, recipient) ?? message.entity.header;
+  findSignedHeader(message, recipient) ?? message.entity.header;
 
-function onlyAddress(value: string | null): string | null {
+function parseSingleAddress(value: string | null): string | null {
   const list = parseAddressList(value ?? '');
   return list.ok && list.mailboxes.length === 1 ? addressKey(list.mailboxes[0]!.address.text) : null;
 }
@@ -116,14 +116,14 @@ function buildResponse(
   ports: PipelinePorts,
 ): OutgoingNotice {
   const header = effectiveHeader(message, user);
-  const to = onlyAddress(firstValue(header, 'reply-to')) ?? message.from!;
+  const to = parseSingleAddress(firstValue(header, 'reply-to')) ?? message.from!;
   const pieces = buildChallengeResponse({
     original: header,
     from: user,
     to,
     response,
     nowMs: message.header.session.receivedAtMs,
-    messageId: noticeId(message, [response], ports),
+    messageId: buildNoticeMessageId(message, [response], ports),
   });
   return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', pieces };
 }
@@ -136,7 +136,7 @@ async function findDkimProblem(
   message: Uint8Array,
   { header }: MimeEntity,
   from: string,
-  fetch: Pick<FetchPort, 'askDns'>,
+  fetch: Pick<FetchPort, 'lookUpDns'>,
 ): Promise<string | null> {
   // Absent fields need not be signed: an added one would be detected as unsigned.
   const fieldsToCover = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
@@ -145,7 +145,7 @@ async function findDkimProblem(
   const { results } = await dkimVerify(Buffer.from(message), {
     strict: true,
     resolver: async (name) => {
-      const result = await fetch.askDns({ name, type: DNS_TYPE_TXT, timeoutMs: DNS_TIMEOUT_MS });
+      const result = await fetch.lookUpDns({ name, type: DNS_TYPE_TXT, timeoutMs: DNS_TIMEOUT_MS });
       if (result.kind === 'ok') return result.records.map((text) => [Buffer.from(text).toString('latin1')]);
       throw new Error(result.detail);
     },

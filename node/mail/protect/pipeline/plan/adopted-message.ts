@@ -9,27 +9,27 @@ import { reason } from '#domain/policy/reasons.ts';
 import type { PriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractQuarantinedParts, skippedRules } from '#node/cluster/shadow/protocol/progress.ts';
 
-export function remainingRecipients(
+export function splitRemainingRecipients(
   header: SpoolHeader,
   priorProgress: PriorProgress,
-): { open: SpoolHeader; bounced: SpoolHeader } {
+): { remaining: SpoolHeader; bounced: SpoolHeader } {
   const envelopeAddresses = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
   const waiting = new Set(priorProgress.waiting.map((address) => address.toLowerCase()));
   // When a rule has redirected the message, the waiting addresses do not identify the pending recipients.
   const isExact = waiting.size > 0 && waiting.isSubsetOf(envelopeAddresses);
-  const remaining = header.envelope.recipients.filter(
+  const unfinished = header.envelope.recipients.filter(
     ({ address }) =>
       !priorProgress.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
   );
-  const headerFor = (isBounced: boolean): SpoolHeader => {
-    const recipients = remaining.filter(({ address }) => priorProgress.bounced.has(address) === isBounced);
+  const buildHeader = (isBounced: boolean): SpoolHeader => {
+    const recipients = unfinished.filter(({ address }) => priorProgress.bounced.has(address) === isBounced);
     const addresses = recipients.map(({ address }) => address);
-    const skipped = skippedRules(priorProgress.left, addresses);
+    const skipped = skippedRules(priorProgress.sentIds, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
     const envelope = { ...header.envelope, recipients };
     return { ...header, ...(skipped.length > 0 && { pastRules }), envelope };
   };
-  return { open: headerFor(false), bounced: headerFor(true) };
+  return { remaining: buildHeader(false), bounced: buildHeader(true) };
 }
 
 /** Release 0.3.0 reports no outcome. The recipients that a rule quarantined there stay quarantined, whatever the current rules. */

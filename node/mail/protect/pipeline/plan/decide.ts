@@ -4,7 +4,7 @@
  */
 
 import { parseSensitivity } from '#domain/mail/properties.ts';
-import type { ClassifiedMail, DecryptedMail, Version } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
 import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import type { ContentFacts } from '#domain/policy/content-facts.ts';
@@ -44,7 +44,7 @@ export function decideMessage(
     spoolId: message.header.spoolId,
     atMs: Date.now(),
     position: facts.position,
-    words: RULE_SET_SCHEMA,
+    words: RULE_SET_SCHEMA, // The version of the rule vocabulary.
     ruleBooks: view.recipients.map(({ address }) => findRuleSetRef(facts, address)),
     ...decided,
   };
@@ -84,10 +84,10 @@ export function buildDecisionView(message: MaybeDecrypted): DecisionView {
     const version = versions?.get(address);
     if (!version) return recipient;
     const isPrivate = isPersonal(parseSensitivity(version.entity.header));
-    const closed = getEncryptionState(version);
-    const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !closed.asItCame;
+    const encryptionState = getEncryptionState(version);
+    const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !encryptionState.asItCame;
     const flags = { ...(isPartlyEncrypted && { isPartlyEncrypted }), ...(isPrivate && { isPrivate }) };
-    return { ...recipient, closed, ...flags };
+    return { ...recipient, closed: encryptionState, ...flags };
   });
   const { pastRules = [], portalCopy } = header;
   const envelopeAddresses = new Set(recipients.map(({ address }) => address));
@@ -105,7 +105,7 @@ export function buildDecisionView(message: MaybeDecrypted): DecisionView {
 /** Whether the whole message is encrypted, before and after decryption. Recipients share versions, so results are cached. */
 function createEncryptionCheck(
   message: ClassifiedMail,
-): (version: Version) => NonNullable<RecipientFacts['closed']> {
+): (version: MessageVersion) => NonNullable<RecipientFacts['closed']> {
   const cache = new Map<MailContent, boolean>();
   const isWhollyEncrypted = (content: MailContent): boolean => {
     if (!message.facts.isEncrypted) return false;
@@ -114,7 +114,7 @@ function createEncryptionCheck(
     return isEncrypted;
   };
   // Decrypting an incoming message is proof enough, and saves reading it once more.
-  const wasDecrypted = ({ verdict: { layers } }: Version): boolean =>
+  const wasDecrypted = ({ verdict: { layers } }: MessageVersion): boolean =>
     message.facts.zone === 'outside' &&
     layers[0]?.kind === 'encrypted' &&
     layers[0].outcome === 'opened' &&

@@ -74,11 +74,13 @@ async function loadDrafts(organisation: string, callMain: CallMain): Promise<Com
     const entry = cache.get(owner);
     return entry ? [{ owner, ...entry }] : [];
   });
-  const known = cached.map(({ owner, version }) => ({ owner, version }));
-  return (await callMain('contentDrafts', { organisation, known })).map(({ owner, version, ruleSet }) => {
-    if (!ruleSet) return cached.find((entry) => entry.owner === owner)!.draft;
-    const draft = compileRuleSet(ruleSet);
-    cache.set(owner, { version, draft });
-    return draft;
-  });
+  const cachedDrafts = cached.map(({ owner, version }) => ({ owner, version }));
+  return (await callMain('contentDrafts', { organisation, cachedDrafts })).map(
+    ({ owner, version, ruleSet }) => {
+      if (!ruleSet) return cached.find((entry) => entry.owner === owner)!.draft;
+      const draft = compileRuleSet(ruleSet);
+      cache.set(owner, { version, draft });
+      return draft;
+    },
+  );
 }

@@ -31,7 +31,7 @@ export function withFirstDecisions(message: DecryptedMail, decisions: FirstDecis
   return { ...message, recipientFacts };
 }
 
-export const storedFirstDecisions = ({ firstDecisions = [] }: SpoolHeader): FirstDecisions =>
+export const readStoredFirstDecisions = ({ firstDecisions = [] }: SpoolHeader): FirstDecisions =>
   new Map(
     firstDecisions.flatMap(({ recipients, decision }) =>
       recipients.map((address) => [address, decision as FirstDecision] as const),

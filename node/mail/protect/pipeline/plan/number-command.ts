@@ -4,7 +4,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import type { ClassifiedMail, PlannedMail } from '#domain/mail/stages.ts';
 import { type NumberOutcome, parseSubjectNumber } from '#domain/partners/sms/subject-command.ts';
 import type { CallMain, FactsResponse } from '../contracts/requests.ts';
-import { isOnlyAddressee, onlyAddressee } from './password-reset.ts';
+import { findOnlyAddressee, isOnlyAddressee } from './password-reset.ts';
 
 type Facts = Pick<FactsResponse, 'numberRules' | 'recipients'>;
 type Command = { readonly kind: 'number'; readonly recipient: string; readonly number: string };
@@ -22,7 +22,7 @@ function parseNumberCommand(message: ClassifiedMail, { numberRules }: Facts): Co
     ({ address }) => !message.recipientFacts.get(address)?.isOurs,
   );
   if (parsed === null || external.length === 0) return null;
-  if (onlyAddressee(message) === null) return { kind: 'ambiguous' };
+  if (findOnlyAddressee(message) === null) return { kind: 'ambiguous' };
   const recipient = external.find(({ address }) => isOnlyAddressee(message, address))?.address;
   if (recipient === undefined) return null;
   return parsed.kind === 'number' ? { ...parsed, recipient } : parsed;
@@ -31,7 +31,7 @@ function parseNumberCommand(message: ClassifiedMail, { numberRules }: Facts): Co
 const findRecipient = ({ recipients }: Facts, { recipient }: Command) =>
   recipients.find(({ address }) => address === recipient);
 
-function contradictsOthers(facts: Facts, command: Command): boolean {
+function conflictsWithOtherSenders(facts: Facts, command: Command): boolean {
   const { numberFromOtherSenders = command.number } = findRecipient(facts, command) ?? {};
   return numberFromOtherSenders !== command.number;
 }
@@ -39,7 +39,7 @@ function contradictsOthers(facts: Facts, command: Command): boolean {
 /** Lets the rules count on the number in the subject. */
 export function withSubjectNumber(message: ClassifiedMail, facts: Facts): ClassifiedMail {
   const command = parseNumberCommand(message, facts);
-  if (command?.kind !== 'number' || contradictsOthers(facts, command)) return message;
+  if (command?.kind !== 'number' || conflictsWithOtherSenders(facts, command)) return message;
   const recipientFacts = new Map(message.recipientFacts);
   for (const [address, recipient] of message.recipientFacts)
     if (recipient.sms === 'no-number' && addressKey(address) === addressKey(command.recipient))
@@ -58,7 +58,7 @@ export async function storeSubjectNumber(
   const { recipient, number } = command;
   const { copies = [] } = message.plans.find((plan) => plan.recipient === recipient) ?? {};
   // A quarantined message gets here again when it is released.
-  if (copies.length === 0 && !contradictsOthers(facts, command)) return null;
+  if (copies.length === 0 && !conflictsWithOtherSenders(facts, command)) return null;
   const { spoolId } = message.header;
   const outcome = await callMain('phoneNumber', {
     spoolId,

@@ -15,15 +15,17 @@ import type { FactsResponse } from '../contracts/requests.ts';
 type AddressedMessage = Pick<DecryptedMail, 'entity' | 'facts'>;
 
 /** The header counts, not the envelope: a mail server may submit one message in several transactions. */
-export function onlyAddressee({ entity }: AddressedMessage): string | null {
+export function findOnlyAddressee({ entity }: AddressedMessage): string | null {
   const to = entity.header.fields.flatMap(({ key, value }) => (key === 'to' ? [value] : []));
   const list = parseAddressList(to.join(', '));
-  const [only, other] = list.ok ? new Set(list.mailboxes.map(({ address }) => addressKey(address.text))) : [];
-  return only !== undefined && other === undefined ? only : null;
+  if (!list.ok) return null;
+  const addresses = new Set(list.mailboxes.map(({ address }) => addressKey(address.text)));
+  const [first = null] = addresses;
+  return addresses.size === 1 ? first : null;
 }
 
 export const isOnlyAddressee = (message: AddressedMessage, recipient: string): boolean =>
-  onlyAddressee(message) === addressKey(recipient);
+  findOnlyAddressee(message) === addressKey(recipient);
 
 /** Only internal senders can give commands. */
 export const requestsWebmailReset = ({ facts }: AddressedMessage, command: string | undefined): boolean =>
@@ -39,23 +41,23 @@ export function bounceRejectedReset(
   plans: readonly RecipientPlan[],
   { webmailReset, pdfPolicy, recipients }: Pick<FactsResponse, 'webmailReset' | 'pdfPolicy' | 'recipients'>,
 ): readonly RecipientPlan[] {
-  const webmail = requestsWebmailReset(message, webmailReset);
-  const pdf =
+  const resetsWebmail = requestsWebmailReset(message, webmailReset);
+  const resetsPdf =
     message.facts.author !== null && parsePdfCommands(message.facts.subject, pdfPolicy.commands).reset;
-  if (!webmail && !pdf) return plans;
-  const addressee = onlyAddressee(message);
+  if (!resetsWebmail && !resetsPdf) return plans;
+  const addressee = findOnlyAddressee(message);
   const account = recipients.find((recipient) => addressKey(recipient.address) === addressee)?.webmail;
   if (addressee !== null && !account?.belongsToOtherOrganisation && !account?.resetNeedsApproval)
     return plans;
   const failure = addressee === null ? 'reset-ambiguous' : 'reset-not-allowed';
   return plans.map((plan) => {
-    const isAffected = plan.copies.some(
-      ({ protection: { encrypt }, linksFiles, deliverTo, protectFor }) =>
-        (addressee === null ||
-          [plan.recipient, protectFor ?? deliverTo].map(addressKey).includes(addressee)) &&
-        ((webmail && (encrypt === 'webmail' || linksFiles)) ||
-          (pdf && addressee === null && encrypt === 'pdf')),
-    );
+    const isAffected = plan.copies.some(({ protection: { encrypt }, linksFiles, deliverTo, protectFor }) => {
+      const isTarget =
+        addressee === null || [plan.recipient, protectFor ?? deliverTo].map(addressKey).includes(addressee);
+      const affectsWebmail = resetsWebmail && (encrypt === 'webmail' || linksFiles);
+      const affectsPdf = resetsPdf && addressee === null && encrypt === 'pdf';
+      return isTarget && (affectsWebmail || affectsPdf);
+    });
     if (!isAffected) return plan;
     const end = { kind: 'back-to-sender', failure, text: '' } as const;
     return { ...plan, copies: [], end, reasons: [...plan.reasons, reason(`failure.${failure}`)] };

@@ -8,7 +8,7 @@ import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { decideWithScan } from '../scan/scan.ts';
-import { answerChallenge } from './acme-challenge.ts';
+import { respondToChallenge } from './acme-challenge.ts';
 import { keepQuarantined } from './adopted-message.ts';
 import { decideMessage } from './decide.ts';
 import { bounceRejectedReset } from './password-reset.ts';
@@ -37,12 +37,12 @@ export async function planDelivery(
     ports,
   );
   let plans = keepQuarantined(decided.plans, ports.progressEntries);
-  const { clockDoubt, clockSlackMs = 0 } = policyContext.facts;
-  const slackMs = clockDoubt ? Infinity : clockSlackMs; // A wrong clock may be the very cause of a failed lookup.
+  const { clockUncertainty, clockSlackMs = 0 } = policyContext.facts;
+  const slackMs = clockUncertainty ? Infinity : clockSlackMs; // A wrong clock may be the very cause of a failed lookup.
   waitForDirectory(plans, session.receivedAtMs, Date.now(), slackMs);
   const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
   plans = waitForLookups(plans, waitedMs, (ports.settings.lookups?.waitMs ?? 0) + slackMs);
-  const challenge = await answerChallenge(message, plans, ports);
+  const challenge = await respondToChallenge(message, plans, ports);
   plans = await handleRecall(message, challenge.plans, policyContext.facts, ports);
   plans = bounceRejectedReset(message, plans, policyContext.facts);
   if (policyContext.facts.areMarksPresumed)

@@ -89,7 +89,7 @@ async function isRequestAccepted(
     const recallTarget = await verifyReference(keys, reference, sender);
     if (recallTarget)
       return (
-        (await callMain('takeBack', {
+        (await callMain('recall', {
           spoolId: message.header.spoolId,
           sender,
           change,
@@ -121,7 +121,7 @@ async function handleOutlookRecall(
   const handle = async (plan: RecipientPlan): Promise<RecipientPlan> => {
     const { recipient, copies } = plan;
     if (message.recipientFacts.get(recipient)?.isOurs) return plan;
-    const result = await callMain('takeBack', {
+    const result = await callMain('recall', {
       ...request,
       message: { topic, recipient, atMs: receivedAtMs },
     });

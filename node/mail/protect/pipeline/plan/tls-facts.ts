@@ -30,6 +30,7 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
     : withFacts(classified, bound, () => ({ wasBoundToTls: true }));
   const getRuleSet = (address: string): CompiledRuleSet => getPolicy(address).book;
   if (!addresses.some((address) => usesTls(getRuleSet(address).book))) return message;
+  // A trial run shows which recipients need a lookup: the probe records each address whose TLS level a rule reads.
   const needed = new Set<string>();
   const createProbe = (address: string): TlsFacts => ({
     cause: '',

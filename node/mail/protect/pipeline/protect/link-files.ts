@@ -8,7 +8,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
-import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
+import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
@@ -34,7 +34,7 @@ export function linkFiles(
   const { copy, version } = group;
   const { octets, entity } = version;
   if (!copy.linksFiles) return null;
-  const target = filesOpenLikePdf(copy) ? pdfTarget(message, group) : accountTarget(message, group);
+  const target = filesUsePdfPassword(copy) ? getPdfTarget(message, group) : getAccountTarget(message, group);
   if (!target) return null;
   // Key files stay attached, because the recipient's mail client imports them from the message.
   const keyFileNames = new Set(
@@ -55,8 +55,8 @@ export function linkFiles(
   return { withoutFiles: { ...group, version: withLink, filesLink: link }, mailboxCopy };
 }
 
-function accountTarget(message: RewrittenMail, group: CopyGroup) {
-  const response = message.mailboxes.get(group.encryptTo[0] ?? '')?.answer;
+function getAccountTarget(message: RewrittenMail, group: CopyGroup) {
+  const response = message.mailboxes.get(group.encryptTo[0] ?? '')?.response;
   if (response?.kind !== 'ready') return null;
   const index = message.groupCount + group.index;
   return {
@@ -64,17 +64,17 @@ function accountTarget(message: RewrittenMail, group: CopyGroup) {
     mailboxCopy: { ...group, index },
     link: messageLink(response, messageItemName(message.header.spoolId, index)),
     untilMs: message.header.session.receivedAtMs + response.keepDays * DAY_MS,
-    signIn: mailboxSignIn(group.copy),
+    signIn: getMailboxSignInMethods(group.copy),
     sender: response.isChosen ? null : response.sharedBy,
   };
 }
 
-function pdfTarget(message: RewrittenMail, group: CopyGroup) {
+function getPdfTarget(message: RewrittenMail, group: CopyGroup) {
   const location = getOnlineLocation(message, group);
   if (!location) return null;
-  const { answer, link, online } = location;
+  const { response, link, online } = location;
   return {
-    language: answer.partnerLanguage,
+    language: response.partnerLanguage,
     mailboxCopy: null,
     link,
     untilMs: online.untilMs,

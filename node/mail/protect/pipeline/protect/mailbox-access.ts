@@ -1,4 +1,4 @@
-/** What decides who can open a message in an account's mailbox: the key that it is sealed to, its methods and its link. */
+/** Builds the access data for a message in a mailbox: the key that it is sealed to, its sign-in methods and its link. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type SignInMethod, weakestSignIn } from '#domain/policy/sign-in-methods.ts';
 import type { ItemLink } from '#node/partners/webmail/protocol/delivery.ts';

@@ -2,7 +2,7 @@
 
 import { multipartSigned, pgpEncrypted, pgpSignaturePart } from '#domain/formats/mime/compose.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { DomainSigningMode } from '#domain/policy/planning/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
@@ -63,11 +63,11 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
 const BUFFERED_BYTES_MAX = 128 * 1024;
 
 /** The content is read twice. A small one is kept, so that it is encoded only once. */
-const toSource = ({ octets }: Version, inner: InnerEntity): Source =>
+const toSource = ({ octets }: MessageVersion, inner: InnerEntity): Source =>
   octets.sizeBytes <= BUFFERED_BYTES_MAX ? concatChunks(inner.pieces()) : inner.pieces;
 
 async function signOnly(
-  version: Version,
+  version: MessageVersion,
   signer: OpenPgpSigner | null,
   atMs: number,
 ): Promise<ProtectionResult> {

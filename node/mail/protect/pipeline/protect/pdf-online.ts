@@ -20,21 +20,26 @@ import { unpackForPdf } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { OnlineCopy, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { findDisplayNames } from '../notify/compose-notice.ts';
-import { buildMessageMetadata, createWebmailProtector, sealForMailbox, webmailHeader } from './webmail.ts';
+import {
+  buildMessageMetadata,
+  buildWebmailHeader,
+  createWebmailProtector,
+  sealForMailbox,
+} from './webmail.ts';
 
 /** Where the copy for the PDF's password will be. Returns null if there is none. */
 export function getOnlineLocation(message: RewrittenMail, group: CopyGroup) {
   const access = message.passwords.get(group.encryptTo[0] ?? '');
-  if (group.copy.protection.encrypt !== 'pdf' || access?.answer.kind !== 'ready') return null;
-  const { answer, mailbox } = access;
-  if (!answer.online || !mailbox) return null;
-  const { online } = answer;
+  if (group.copy.protection.encrypt !== 'pdf' || access?.response.kind !== 'ready') return null;
+  const { response, mailbox } = access;
+  if (!response.online || !mailbox) return null;
+  const { online } = response;
   const index = 2 * message.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
   const name = messageItemName(message.header.spoolId, index);
   const token = online.linkKey && linkToken(online.linkKey, mailbox.name, name);
   const path = token ? `${PDF_LINK_PATH}/${token}` : `pdf/${mailbox.name}/${name}`;
   const link = `${online.url.replace(/\/+$/, '')}/${path}`;
-  return { ...access, answer, mailbox, online, index, name, token, link: URL.parse(link)?.href ?? link };
+  return { ...access, response, mailbox, online, index, name, token, link: URL.parse(link)?.href ?? link };
 }
 
 type OnlineLocation = NonNullable<ReturnType<typeof getOnlineLocation>> & {
@@ -45,16 +50,19 @@ type OnlineLocation = NonNullable<ReturnType<typeof getOnlineLocation>> & {
 /** The copy for the PDF's password comes first. */
 export async function buildOnlineCopies(
   message: RewrittenMail,
-  packed: CopyGroup,
+  originalGroup: CopyGroup,
   /** The PDF lacks the attachments. */
   holdsFiles: boolean,
   ports: PipelinePorts,
 ): Promise<OnlineCopy[]> {
-  const location = getOnlineLocation(message, packed);
+  const location = getOnlineLocation(message, originalGroup);
   if (!location) return [];
-  const group = { ...packed, version: { ...packed.version, ...unpackForPdf(packed.version) } };
+  const group = {
+    ...originalGroup,
+    version: { ...originalGroup.version, ...unpackForPdf(originalGroup.version) },
+  };
   const recipient = group.encryptTo[0] ?? '';
-  const header = webmailHeader(
+  const header = buildWebmailHeader(
     group.version,
     responsibleSender(message) ?? '',
     message.header.session.receivedAtMs,
@@ -64,22 +72,32 @@ export async function buildOnlineCopies(
   const sealItemMetadata = (item: string): string =>
     sealMetadata({ ...buildMessageMetadata(message, header, item, recipient), pdf }, publicKey);
   const fullLocation = { ...location, header, sealItemMetadata };
-  const inAccount = await buildAccountCopy(message, group, fullLocation, ports);
+  const accountCopy = await buildAccountCopy(message, group, fullLocation, ports);
   return [
-    buildPasswordCopy(message, group, fullLocation, inAccount?.token, ports),
-    ...(inAccount ? [inAccount.copy] : []),
+    buildPasswordCopy(message, group, fullLocation, accountCopy?.token, ports),
+    ...(accountCopy ? [accountCopy.copy] : []),
   ];
 }
 
 function buildPasswordCopy(
   message: RewrittenMail,
   { version, encryptTo: [address = ''] }: CopyGroup,
-  { answer, password, mailbox, online, index, name, token, header: common, sealItemMetadata }: OnlineLocation,
+  {
+    response,
+    password,
+    mailbox,
+    online,
+    index,
+    name,
+    token,
+    header: commonHeader,
+    sealItemMetadata,
+  }: OnlineLocation,
   accountLink: string | undefined,
   { settings }: PipelinePorts,
 ): OnlineCopy {
   const { servers, untilMs, proof, username } = online;
-  const { writer: sender, atMs } = common;
+  const { writer: sender, atMs } = commonHeader;
   const record: MailboxRecord = {
     v: 1,
     mailbox: mailbox.name,
@@ -88,12 +106,12 @@ function buildPasswordCopy(
     series: 1,
     changes: 1,
     isClosed: false,
-    language: answer.partnerLanguage,
+    language: response.partnerLanguage,
     ofPdf: true,
   };
   const header = {
-    ...common,
-    ...(answer.reply && { answerAt: answer.reply.address }),
+    ...commonHeader,
+    ...(response.reply && { answerAt: response.reply.address }),
     ...(online.allowsReply && { replyAs: { address, proof } }),
   };
   const card: PdfCard = {
@@ -103,7 +121,7 @@ function buildPasswordCopy(
     proof,
     accountLink,
     senderName: findDisplayNames(message, sender, address).fromName ?? '',
-    isNumeric: answer.origin === 'made' && /^\d+$/.test(password ?? ''),
+    isNumeric: response.origin === 'made' && /^\d+$/.test(password ?? ''),
   };
   const link = token ? { link: { digest: linkDigest(token), card: sealCard(card, token) } } : {};
   const item = { name, about: sealItemMetadata(name), atMs, expiresAtMs: untilMs, ...link };
@@ -119,7 +137,7 @@ async function buildAccountCopy(
 ): Promise<{ readonly copy: OnlineCopy; readonly token: string | undefined } | null> {
   if (!account || !online.accountSignIn) return null;
   const index = firstIndex + message.groupCount;
-  const mailboxes = new Map([[group.encryptTo[0] ?? '', { answer: account, password: null }]]);
+  const mailboxes = new Map([[group.encryptTo[0] ?? '', { response: account, password: null }]]);
   // Like linked files, it needs no notification.
   const copy = { ...group.copy, linksFiles: true, filesSignIn: online.accountSignIn } as const;
   const protect = createWebmailProtector({ ...message, mailboxes }, ports);

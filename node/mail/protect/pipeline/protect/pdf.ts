@@ -7,11 +7,11 @@
 import { attachFiles, type SmallFile } from '#domain/formats/mime/attach-files.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import { responsibleSender, type Version } from '#domain/mail/stages.ts';
+import { type MessageVersion, responsibleSender } from '#domain/mail/stages.ts';
 import { buildCarrierMessage, type CarrierInput } from '#domain/partners/pdf/carrier-message.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import { filesOpenLikePdf } from '#domain/policy/steps/sign-in.ts';
+import { filesUsePdfPassword } from '#domain/policy/steps/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import { forgotUrl } from '#node/partners/pdf-passwords/link-token.ts';
@@ -38,25 +38,25 @@ export function createPdfProtector(
   const { session } = message.header;
   const sender = responsibleSender(message) ?? ''; // The plan never chooses PDF for a message without a sender.
 
-  async function protect(version: Version, group: CopyGroup): Promise<ProtectionResult> {
+  async function protect(version: MessageVersion, group: CopyGroup): Promise<ProtectionResult> {
     const access = message.passwords.get(group.encryptTo[0] ?? '');
-    if (access?.answer.kind !== 'ready' || !access.password)
+    if (access?.response.kind !== 'ready' || !access.password)
       throw new Error('no PDF password for the recipient');
     const { online, link = '' } = getOnlineLocation(message, group) ?? {};
     const button =
       online?.hasButton && ({ address: link, untilMs: online.untilMs, opensMessage: true } as const);
-    const response = button ? { ...access.answer, reply: button } : access.answer;
+    const response = button ? { ...access.response, reply: button } : access.response;
     const content = unpackForPdf(version);
     const built = await buildCarrier(version, content, group, response, access.password);
     if ('failure' in built) return built;
     const { sign } = group.copy.protection;
     const files = selectKeyFiles(message.keyFiles, group.copy.keys);
-    // A PDF that waits for the queue keeps a decoded `winmail.dat` in memory, once per recipient. One that follows linked
-    // files is started early, and would keep its pictures.
-    const canWait = content.entity === version.entity && group.filesLink === undefined;
-    if (canWait && !sign && files.length === 0) return built;
+    // A lazily generated PDF would keep a decoded `winmail.dat` in memory, once per recipient. A PDF with linked files
+    // is started early, and would keep its images in memory.
+    const canStreamLazily = content.entity === version.entity && group.filesLink === undefined;
+    if (canStreamLazily && !sign && files.length === 0) return built;
     const { pieces, ...rest } = built;
-    const carrierContent = withAttached(parseContentChunks(pieces, ports.settings.layout.scratch), files);
+    const carrierContent = withAttachments(parseContentChunks(pieces, ports.settings.layout.scratch), files);
     if (!carrierContent) throw new Error('cannot parse the generated carrier message');
     if (!sign) return { ...rest, pieces: carrierContent.octets.chunks() };
     const carrier = { ...carrierContent, verdict: version.verdict, opened: false };
@@ -67,7 +67,7 @@ export function createPdfProtector(
 
   /** The PDF is generated while the pieces are read. */
   async function buildCarrier(
-    version: Version,
+    version: MessageVersion,
     content: MailContent,
     group: CopyGroup,
     response: ReadyResponse,
@@ -83,7 +83,7 @@ export function createPdfProtector(
       recipient: group.encryptTo[0] ?? '',
       reply: response.reply,
       files: group.filesLink
-        ? { address: group.filesLink, hasSamePassword: filesOpenLikePdf(group.copy) }
+        ? { address: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
         : undefined,
       isOwnCopy: message.header.portalCopy !== undefined,
       attachOriginal: pdfPolicy.attachOriginal,
@@ -95,19 +95,21 @@ export function createPdfProtector(
     const [recipient = ''] = group.encryptTo;
     const carrier = buildCarrierMessage({
       header,
-      added: group.copy.headerEdits.flatMap((edit) => (edit.kind === 'add' ? [edit.name.toLowerCase()] : [])),
+      addedFields: group.copy.headerEdits.flatMap((edit) =>
+        edit.kind === 'add' ? [edit.name.toLowerCase()] : [],
+      ),
       subject:
         pdfPolicy.subject === 'copied' && group.copy.protection.headers !== 'hidden'
           ? decodeSubject(header)
           : null,
       sender,
-      ownCopyFor: message.header.portalCopy ? (group.encryptTo[0] ?? null) : null,
+      ownCopyRecipient: message.header.portalCopy ? (group.encryptTo[0] ?? null) : null,
       language,
       recipient,
       ...findDisplayNames(message, sender, recipient),
       letterhead: await ports.callMain('letterhead', { from: sender, to: recipient, language }),
       button: response.reply && (response.reply.opensMessage ? 'letter' : 'answer'),
-      links: carrierLinks(message, group),
+      links: buildCarrierLinks(message, group),
       hasLinkedFiles: group.filesLink !== undefined,
       isPasswordSentBySms: response.delivery === 'sms',
       boundary: newBoundary(),
@@ -123,8 +125,8 @@ export function createPdfProtector(
 }
 
 /** A recipient who has forgotten the password cannot reach the buttons inside the PDF. */
-function carrierLinks(message: RewrittenMail, group: CopyGroup): NonNullable<CarrierInput['links']> {
-  const response = message.passwords.get(group.encryptTo[0] ?? '')?.answer;
+function buildCarrierLinks(message: RewrittenMail, group: CopyGroup): NonNullable<CarrierInput['links']> {
+  const response = message.passwords.get(group.encryptTo[0] ?? '')?.response;
   const { link: read, token } = getOnlineLocation(message, group) ?? {};
   if (token) return { read, forgot: `${read}?forgot` };
   return {
@@ -133,7 +135,7 @@ function carrierLinks(message: RewrittenMail, group: CopyGroup): NonNullable<Car
   };
 }
 
-function withAttached(carrier: MailContent | null, files: readonly SmallFile[]): MailContent | null {
+function withAttachments(carrier: MailContent | null, files: readonly SmallFile[]): MailContent | null {
   if (carrier === null || files.length === 0) return carrier;
   return parseContent(attachFiles(carrier.octets, carrier.entity, files, newBoundary));
 }

@@ -12,13 +12,13 @@ import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import {
   type BouncedRecipient,
   type EarlierNotice,
+  type MessageVersion,
   type OutgoingMail,
   type PdfWait,
   type PlannedMail,
   type ProtectedMail,
   type QuarantinedRecipient,
   responsibleSender,
-  type Version,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
@@ -66,13 +66,13 @@ export async function protectMessage(
     webmail: createWebmailProtector(message, ports),
   };
   const { outgoing, bounced, quarantined } = await protectCopies(message, protectors, recipientKeys, ports);
-  for (const [recipient, { answer }] of message.passwords) {
-    if (answer.kind === 'waits')
-      quarantined.push(quarantineForPassword(message, recipient, 'PDF', answer.why));
+  for (const [recipient, { response }] of message.passwords) {
+    if (response.kind === 'deferred')
+      quarantined.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
   }
-  for (const [recipient, { answer }] of message.mailboxes) {
-    if (answer.kind === 'waits')
-      quarantined.push(quarantineForPassword(message, recipient, 'mailbox', answer.why));
+  for (const [recipient, { response }] of message.mailboxes) {
+    if (response.kind === 'deferred')
+      quarantined.push(quarantineForPassword(message, recipient, 'mailbox', response.reason));
   }
   for (const plan of message.plans) {
     const recipient = findEnvelopeRecipient(message, plan.recipient);
@@ -109,9 +109,9 @@ export async function protectMessage(
 
 function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<string, EarlierNotice[]> {
   const byRecipient = new Map<string, EarlierNotice[]>();
-  for (const [recipient, { answer }] of [...passwords, ...mailboxes]) {
-    if (answer.kind !== 'ready' || !answer.earlierNotices?.length) continue;
-    byRecipient.set(recipient, [...(byRecipient.get(recipient) ?? []), ...answer.earlierNotices]);
+  for (const [recipient, { response }] of [...passwords, ...mailboxes]) {
+    if (response.kind !== 'ready' || !response.earlierNotices?.length) continue;
+    byRecipient.set(recipient, [...(byRecipient.get(recipient) ?? []), ...response.earlierNotices]);
   }
   return byRecipient;
 }
@@ -136,12 +136,12 @@ async function protectCopies(
   for (const [address, reason] of blocked)
     quarantined.push({ recipient: findEnvelopeRecipient(message, address), reason, waitsFor: [] });
   // As in planning, the first step that fails ends the rule for its recipient.
-  const ended = new Set(blocked.keys());
+  const failedRecipients = new Set(blocked.keys());
   for (const planned of message.groups) {
-    const whole = withoutEnded(planned, ended);
-    if (whole === null) continue;
-    const files = linkFiles(message, whole, ports);
-    const group = files?.withoutFiles ?? whole;
+    const fullGroup = withoutFailedRecipients(planned, failedRecipients);
+    if (fullGroup === null) continue;
+    const files = linkFiles(message, fullGroup, ports);
+    const group = files?.withoutFiles ?? fullGroup;
     const recipients = group.encryptTo
       .map((address) => recipientKeys.get(address))
       .filter((keys) => keys !== undefined);
@@ -158,7 +158,7 @@ async function protectCopies(
       const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
       const note = buildNote(group.version, method === null, result.note);
       const holdsFiles = files?.mailboxCopy === null;
-      const online = await buildOnlineCopies(message, holdsFiles ? whole : group, holdsFiles, ports);
+      const online = await buildOnlineCopies(message, holdsFiles ? fullGroup : group, holdsFiles, ports);
       const linked = holdsFiles ? online[0] : files?.mailboxCopy;
       const follows = linked && { follows: linked.index };
       outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...follows });
@@ -180,7 +180,7 @@ async function protectCopies(
       return protectCopies(message, protectors, recipientKeys, ports, new Map([...blocked, ...newlyBlocked]));
     } else if (!isExtraDelegateCopy(message, group)) {
       for (const address of group.plannedFor) {
-        ended.add(address);
+        failedRecipients.add(address);
         const recipient = findEnvelopeRecipient(message, address);
         if (responsibleSender(message) !== null)
           bounced.push({ recipient, failure: result.failure, text: '' });
@@ -218,32 +218,34 @@ async function buildLinkedFilesCopy(webmailCopy: CopyGroup, protect: Protector):
 }
 
 /** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */
-function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup | null {
-  const continues = (address: string): boolean => !ended.has(address);
-  const plannedFor = group.plannedFor.filter(continues);
+function withoutFailedRecipients(group: CopyGroup, failedRecipients: ReadonlySet<string>): CopyGroup | null {
+  const isActive = (address: string): boolean => !failedRecipients.has(address);
+  const plannedFor = group.plannedFor.filter(isActive);
   if (plannedFor.length === group.plannedFor.length) return group;
   if (plannedFor.length === 0) return null;
   const planned = new Set(group.plannedFor);
   const isDirect = group.recipients.every(({ address }) => planned.has(address));
   const recipients = isDirect
-    ? group.recipients.filter(({ address }) => continues(address))
+    ? group.recipients.filter(({ address }) => isActive(address))
     : group.recipients;
-  const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(continues) : group.encryptTo;
+  const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(isActive) : group.encryptTo;
   return { ...group, plannedFor, recipients, encryptTo };
 }
 
 function buildNote(
-  version: Version,
+  version: MessageVersion,
   isUnprotected: boolean,
   result: Reason = '',
 ): { readonly note?: Reason } {
-  const { takenOut, notes = [], disarmed, signatureRemoved } = version;
+  const { removedKeyFiles, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
     ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
   ];
   const removedKeyNotes =
-    takenOut && isUnprotected ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
+    removedKeyFiles && isUnprotected
+      ? [`imported and removed from the message: ${removedKeyFiles.join(', ')}`]
+      : [];
   const allNotes = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
   return allNotes.length === 0 ? {} : { note: joinReasons(allNotes) };
 }

@@ -3,7 +3,7 @@
 import { base64Size } from '#domain/formats/mime/base64.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { DomainSigningMode, TimeStampRequirement } from '#domain/policy/planning/plan.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -12,9 +12,9 @@ import {
   chooseEncryptionAlgorithms,
   chooseScheme,
 } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { type Content, sizedContent } from '#node/formats/crypto/cms/content.ts';
+import { type Content, createSizedContent } from '#node/formats/crypto/cms/content.ts';
 import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import {
   micalgParameter,
@@ -47,7 +47,7 @@ type Signer = Omit<SignRequest, 'scheme'>;
 export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts): Protector {
   const signingKeysByMode = new Map<DomainSigningMode | undefined, Promise<SigningKeys>>();
   const signed = new Map<string, Promise<Content>>();
-  const versions: Version[] = [];
+  const versions: MessageVersion[] = [];
   const stampers = new Map<TimeStampRequirement | undefined, SignatureStamper | null>();
 
   async function findSigner(
@@ -76,7 +76,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
 
   /** The signed entity without outer fields, shared by all groups that sign the same bytes. */
   function signOnce(
-    version: Version,
+    version: MessageVersion,
     inner: InnerEntity,
     opaque: boolean,
     request: SignRequest,
@@ -137,7 +137,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
     }
     try {
       const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
-      const enveloped = envelop(content ?? toContent(inner), algorithms);
+      const enveloped = createEnvelope(content ?? toContent(inner), algorithms);
       const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       const pieces = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
       const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
@@ -152,7 +152,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
 const listCapabilities = (recipients: readonly RecipientKeys[]) =>
   recipients.map((recipient) => recipient.capabilities);
 
-const toContent = (inner: InnerEntity): Content => sizedContent(inner.pieces, inner.sizeBytes());
+const toContent = (inner: InnerEntity): Content => createSizedContent(inner.pieces, inner.sizeBytes());
 
 async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const content = toContent(inner);
@@ -168,13 +168,13 @@ async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promi
   function* chunks(): Generator<Uint8Array> {
     for (const chunk of frame) yield* chunk === CONTENT_PLACEHOLDER ? content.chunks() : [chunk];
   }
-  return sizedContent(chunks, sizeOf(frame) + content.sizeBytes);
+  return createSizedContent(chunks, sizeOf(frame) + content.sizeBytes);
 }
 
 async function buildOpaqueSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const der = await signOpaque(toContent(inner), request);
   const entity = (pieces: Iterable<Uint8Array>) => pkcs7Mime(NO_FIELDS, 'signed-data', pieces);
-  return sizedContent(() => entity(der.chunks()), sizeOf(entity([])) + base64Size(der.sizeBytes));
+  return createSizedContent(() => entity(der.chunks()), sizeOf(entity([])) + base64Size(der.sizeBytes));
 }
 
 function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {

@@ -11,19 +11,19 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { findAssistant } from '#domain/mail/assistant.ts';
 import { canAutoReply } from '#domain/mail/notices/notice.ts';
-import { type OutgoingNotice, responsibleSender, type Version } from '#domain/mail/stages.ts';
+import { type MessageVersion, type OutgoingNotice, responsibleSender } from '#domain/mail/stages.ts';
 import { extractMessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { newMessageNotice } from '#domain/partners/webmail/notices.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
+import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { type Delivery, messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { traceableMessageId } from '#node/storage/trace/notice-trace.ts';
-import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import type { MailboxResponse } from '../contracts/requests.ts';
 import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { composeNotice, findDisplayNames, getNoticeSigning } from '../notify/compose-notice.ts';
@@ -44,18 +44,18 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
   return async (version, { encryptTo, index, copy }) => {
     const [recipient = ''] = encryptTo;
     const access = message.mailboxes.get(recipient);
-    if (access?.answer.kind !== 'ready') throw new Error('no mailbox for the recipient');
-    const { record, servers, keepDays, announceAtMs } = access.answer;
+    if (access?.response.kind !== 'ready') throw new Error('no mailbox for the recipient');
+    const { record, servers, keepDays, announceAtMs } = access.response;
     const { spoolPublicKey, scratch } = ports.settings.layout;
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
-    const header = webmailHeader(version, writer, atMs);
+    const header = buildWebmailHeader(version, writer, atMs);
     const name = messageItemName(spoolId, index);
     const metadata = buildMessageMetadata(message, header, name, recipient);
-    const signIn = mailboxSignIn(copy);
+    const signIn = getMailboxSignInMethods(copy);
     const senderName = findDisplayNames(message, writer, recipient).fromName ?? '';
     const addressed = { item: name, signIn, address: recipient, sender: writer, senderName };
-    const { publicKey, token, fields } = buildMessageAccess(access.answer, addressed);
+    const { publicKey, token, fields } = buildMessageAccess(access.response, addressed);
     const sealedMetadata = sealMetadata({ ...metadata, link: token }, readFileSync(spoolPublicKey));
     const item = {
       ...fields,
@@ -67,7 +67,9 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     };
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch, publicKey);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
-    const announcement = isAnnounced ? await buildAnnouncement(recipient, access.answer, name, signIn) : null;
+    const announcement = isAnnounced
+      ? await buildAnnouncement(recipient, access.response, name, signIn)
+      : null;
     return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, announcement } };
   };
 
@@ -85,7 +87,8 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const sender = names.fromName ?? writer;
     const passwordSource =
       sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
-    const password = isChosen ? 'own' : response.delivery === 'sms' ? 'sms' : passwordSource;
+    const initialPassword = response.delivery === 'sms' ? 'sms' : passwordSource;
+    const password = isChosen ? 'own' : initialPassword;
     const pieces = await composeNotice(message, ports, {
       kind: 'newMessage',
       language: partnerLanguage,
@@ -93,7 +96,11 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
       to: recipient,
       ...names,
       content: newMessageNotice(partnerLanguage, { sender, link, address: recipient, password, signIn }),
-      messageId: traceableMessageId(noticeId(message, [key, recipient], ports), 'notification', spoolId),
+      messageId: traceableMessageId(
+        buildNoticeMessageId(message, [key, recipient], ports),
+        'notification',
+        spoolId,
+      ),
       original: message.entity.header,
       sign: getNoticeSigning(message, recipient),
     });
@@ -103,13 +110,13 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
 
 /** Encrypts a message for the mailbox in `record`. `scratch` is the folder for temporary data. */
 export function sealForMailbox(
-  version: Version,
+  version: MessageVersion,
   header: MessageHeader,
   { record, item }: Pick<Delivery, 'record' | 'item'>,
   scratch: string,
   publicKey: Uint8Array = fromBase64Url(record.publicKey),
 ) {
-  const plainHeader = identifyingFields(version);
+  const plainHeader = extractIdentifyingFields(version);
   const output = createSealedScratch(scratch);
   const write = (pieces: Iterable<Uint8Array>): void => {
     for (const chunk of pieces) output.write(chunk);
@@ -128,12 +135,16 @@ export function sealForMailbox(
   };
 }
 
-function identifyingFields({ entity: { header } }: Version): Buffer {
+function extractIdentifyingFields({ entity: { header } }: MessageVersion): Buffer {
   const fields = IDENTIFYING_FIELDS.flatMap((name) => fieldsNamed(header, name).slice(0, 1));
   return Buffer.concat([...fields.map(({ raw }) => raw), Buffer.from('\r\n')]);
 }
 
-export function webmailHeader({ entity, octets }: Version, writer: string, atMs: number): MessageHeader {
+export function buildWebmailHeader(
+  { entity, octets }: MessageVersion,
+  writer: string,
+  atMs: number,
+): MessageHeader {
   const { heading, attachments } = extractMessageContent(entity);
   const { from, to, cc, subject } = heading;
   const messageId = firstValue(entity.header, 'message-id') ?? '';
@@ -151,7 +162,7 @@ export function buildMessageMetadata(
   recipient: string,
 ): MessageMetadata {
   const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
-  const receipt = receiptPolicy(message, writer, recipient);
+  const receipt = getReceiptPolicy(message, writer, recipient);
   const noticeOptions = {
     senderName: findDisplayNames(message, writer, recipient).fromName,
     sign: getNoticeSigning(message, recipient),
@@ -169,7 +180,11 @@ export function buildMessageMetadata(
   };
 }
 
-function receiptPolicy(message: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
+function getReceiptPolicy(
+  message: RewrittenMail,
+  writer: string,
+  reader: string,
+): MessageMetadata['receipt'] {
   const { header } = message.entity;
   const recipient = findByAddress(message.header.envelope.recipients, reader);
   // No receipts for automatic messages and lists (RFC 3834 §2), or with NOTIFY=NEVER (RFC 3461 §4.1).

@@ -3,11 +3,11 @@
 import { attachFiles } from '#domain/formats/mime/attach-files.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import { bodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { conversionNotices } from '#domain/mail/status/conversions.ts';
 import { noticePhrases, removeForgedNotice } from '#domain/mail/status/forged-notice.ts';
-import { hasInvalidSignature, statusReport } from '#domain/mail/status/status.ts';
+import { formatStatusReport, hasInvalidSignature } from '#domain/mail/status/status.ts';
 import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
 import { octetsWithReplacements } from '#domain/mail/structure/text-parts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
@@ -29,10 +29,10 @@ interface BodyStatus {
 const ROUNDS_MAX = 20;
 
 export function withStatusInBody(
-  version: Version,
+  version: MessageVersion,
   { position, language, customText, isFromOutside, scratch }: BodyStatus,
-): Version {
-  const reparse = (pieces: Iterable<Uint8Array>): Version =>
+): MessageVersion {
+  const reparse = (pieces: Iterable<Uint8Array>): MessageVersion =>
     withContent(version, parseContentChunks(pieces, scratch));
   const phrases = noticePhrases(customText ? [customText.text] : []);
   let clean = version;
@@ -41,7 +41,12 @@ export function withStatusInBody(
     if (pieces === null) break;
     clean = reparse(pieces);
   }
-  const status = statusReport(clean.verdict, clean.entity.header, clean.takenOut ?? [], language);
+  const status = formatStatusReport(
+    clean.verdict,
+    clean.entity.header,
+    clean.removedKeyFiles ?? [],
+    language,
+  );
   if (status === '') return clean;
   const notice = { text: bodyNotice(status, language, customText) };
   const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
@@ -51,8 +56,8 @@ export function withStatusInBody(
   return needsWarning ? withNoticeFile(clean, notice.text) : clean;
 }
 
-/** Adds a notice to the text of the message about what a conversion could not carry over. */
-export function withConversionNotice(version: Version, language: Language): Version {
+/** Adds a notice to the body about content that was lost in a conversion. */
+export function withConversionNotice(version: MessageVersion, language: Language): MessageVersion {
   const text = conversionNotices(version, language).join('\n');
   if (text === '') return version;
   const { octets, entity } = version;
@@ -62,7 +67,7 @@ export function withConversionNotice(version: Version, language: Language): Vers
 }
 
 /** For a message without an editable text. */
-function withNoticeFile(version: Version, text: string): Version {
+function withNoticeFile(version: MessageVersion, text: string): MessageVersion {
   const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
   return { ...version, ...parseContent(attachFiles(version.octets, version.entity, [file], newBoundary)) };
 }

@@ -9,7 +9,7 @@ import { detachFiles, findDetachableFiles } from '#domain/formats/mime/detach-fi
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -22,7 +22,11 @@ const FILES_MAX = 8; // The same limit as for importing them.
 const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never imported.
 
 /** `from` is the From address. Returns the same version if nothing is removed. */
-export async function detachKeyFiles(version: Version, from: string, callMain: CallMain): Promise<Version> {
+export async function detachKeyFiles(
+  version: MessageVersion,
+  from: string,
+  callMain: CallMain,
+): Promise<MessageVersion> {
   const files = new Set<MimeEntity>();
   const candidates = findDetachableFiles(version.entity)
     .filter((part) => isOpenPgpKeyFile(part) || isCertificateFile(part))
@@ -34,7 +38,7 @@ export async function detachKeyFiles(version: Version, from: string, callMain: C
   }
   if (files.size === 0) return version;
   const { octets, removed } = detachFiles(version.octets, version.entity, files);
-  return { ...withContent(version, parseContent(octets)), takenOut: removed.map(fileLabel) };
+  return { ...withContent(version, parseContent(octets)), removedKeyFiles: removed.map(fileLabel) };
 }
 
 const PEM_BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
@@ -54,7 +58,7 @@ async function areCertificatesStored(file: Uint8Array, from: string, callMain: C
     (certificate) => isCa(certificate) || bindsAddress(certificate, from),
   );
   if (hasOtherContent || certificates.length === 0 || !belongToSender) return false;
-  return callMain('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
+  return callMain('areKeysStored', { ids: certificates.map(({ sha256 }) => sha256) });
 }
 
 async function areOpenPgpKeysStored(file: Uint8Array, from: string, callMain: CallMain): Promise<boolean> {
@@ -64,7 +68,7 @@ async function areOpenPgpKeysStored(file: Uint8Array, from: string, callMain: Ca
     addresses.some((address) => addressKey(address) === addressKey(from)),
   );
   if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
-  if (!(await callMain('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
+  if (!(await callMain('areKeysStored', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
   // Keep a file that contains more than the stored copy.
   const includedKeys = keys.map((key) => ({ ...key, origin: 'mail' as const }));
   return (await findKeyUpdates(includedKeys, from, { ports: { callMain }, atMs })).length === 0;

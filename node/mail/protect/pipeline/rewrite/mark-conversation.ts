@@ -19,7 +19,9 @@ export async function markConversation(
     startsConversation(message, plan, getPolicy(plan.recipient).book),
   );
   const marks =
-    inherited | browserMark(message, inherited) | (isEncrypted ? MARK.encrypted | subjectMark(message) : 0);
+    inherited |
+    getBrowserMark(message, inherited) |
+    (isEncrypted ? MARK.encrypted | getSubjectMark(message) : 0);
   const presumed = facts.areMarksPresumed ? messageIdKeys(message.entity.header).map(presumedKey) : [];
   if (presumed.length > 0) await callMain('markConversation', { keys: presumed, marks: MARK.encrypted });
   if (marks === 0) return undefined;
@@ -30,7 +32,7 @@ export async function markConversation(
   return { marks, hasOtherGateways };
 }
 
-function browserMark({ header }: PlannedMail, inherited: Marks): Marks {
+function getBrowserMark({ header }: PlannedMail, inherited: Marks): Marks {
   const place = findBrowserOrigin(header.session)?.place;
   if (place === undefined) return 0;
   if (place === 'portal') return MARK.portal;
@@ -38,7 +40,7 @@ function browserMark({ header }: PlannedMail, inherited: Marks): Marks {
   return place === 'webmail' && inherited !== MARK.visitor ? MARK.portal : MARK.visitor;
 }
 
-function subjectMark({ plans, versions }: PlannedMail): Marks {
+function getSubjectMark({ plans, versions }: PlannedMail): Marks {
   const isHidden =
     [...versions.values()].some(({ hidesSubject }) => hidesSubject) ||
     plans.some(({ copies }) => copies.some(({ protection }) => protection.headers === 'hidden'));
@@ -48,7 +50,8 @@ function subjectMark({ plans, versions }: PlannedMail): Marks {
 function startsConversation(message: PlannedMail, plan: RecipientPlan, ruleSet: CompiledRuleSet): boolean {
   const { facts, from, versions, recipientFacts } = message;
   const encryption = versions.get(plan.recipient)?.verdict.encryption ?? 'none';
-  if (facts.isEncrypted || encryption !== 'none') return from === null || !ruleSet.encryptsEverything(from);
+  if (facts.isEncrypted || encryption !== 'none')
+    return from === null || !ruleSet.isConversationException(from);
   const recipient = recipientFacts.get(plan.recipient);
   if (recipient?.firstDecision?.isConfidential) return true;
   return (

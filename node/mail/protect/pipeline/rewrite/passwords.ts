@@ -9,7 +9,7 @@ import { contentLanguage } from '#domain/partners/notices/content-language.ts';
 import { NO_PDF_COMMANDS, parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
 import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
-import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
+import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse, MailboxResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess } from '../contracts/rewritten-mail.ts';
@@ -38,8 +38,8 @@ export async function requestPdfPasswords(
   if (sender === null) return access;
   const isResumed = ports.resumed !== undefined;
   // Only internal senders can give commands.
-  const obeysCommands = message.facts.author !== null && !isResumed;
-  const commands = obeysCommands
+  const acceptsCommands = message.facts.author !== null && !isResumed;
+  const commands = acceptsCommands
     ? parsePdfCommands(message.facts.subject, pdfPolicy.commands)
     : NO_PDF_COMMANDS;
   if (!message.plans.some(({ copies }) => copies.some(({ protection }) => protection.encrypt === 'pdf')))
@@ -65,10 +65,10 @@ export async function requestPdfPasswords(
       version: ports.resumed?.pdfPassword(recipient),
       addresses: { name: findDisplayNames(message, sender, recipient).toName, replyTo, others },
       signIn: copy.protection.signIn ?? DEFAULT_SIGN_IN,
-      filesSignIn: filesOpenLikePdf(copy) ? mailboxSignIn(copy) : undefined,
+      filesSignIn: filesUsePdfPassword(copy) ? getMailboxSignInMethods(copy) : undefined,
     });
-    if (response.kind === 'waits') {
-      access.set(recipient, { answer: response, password: null });
+    if (response.kind === 'deferred') {
+      access.set(recipient, { response, password: null });
       continue;
     }
     const { stream, version } = response;
@@ -92,7 +92,7 @@ export async function requestPdfPasswords(
       untilMs: Math.min(response.online.untilMs, latestMs),
     };
     access.set(recipient, {
-      answer: { ...response, online },
+      response: { ...response, online },
       password,
       ...(mailbox && { mailbox }),
       ...(account?.kind === 'ready' && { account }),
@@ -116,9 +116,9 @@ export async function requestMailboxes(
   const wantsReset = !isResumed && requestsWebmailReset(message, webmailReset);
   for (const { recipient, copies } of message.plans) {
     const mailboxCopies = copies.filter((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles);
-    const signIn = [...new Set(mailboxCopies.flatMap(mailboxSignIn))];
+    const signIn = [...new Set(mailboxCopies.flatMap(getMailboxSignInMethods))];
     const reset = wantsReset && isOnlyAddressee(message, recipient);
-    if (mailboxCopies.length === 0 || (!reset && mailboxCopies.every(filesOpenLikePdf))) continue;
+    if (mailboxCopies.length === 0 || (!reset && mailboxCopies.every(filesUsePdfPassword))) continue;
     const response = await ports.callMain('mailbox', {
       spoolId,
       sender,
@@ -135,7 +135,7 @@ export async function requestMailboxes(
       : null;
     const lifetime =
       typeof days === 'number' ? days : copies.find((copy) => copy.expiresAfterDays)?.expiresAfterDays;
-    access.set(recipient, { answer: withLifetime(message, response, lifetime), password });
+    access.set(recipient, { response: withLifetime(message, response, lifetime), password });
   }
   return access;
 }

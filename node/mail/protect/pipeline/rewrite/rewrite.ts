@@ -18,10 +18,10 @@ import { addConversationReference, type MarkedConversation } from '#domain/mail/
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/copy-groups.ts';
 import { buildAutocryptField } from '#domain/mail/headers/autocrypt.ts';
 import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain/mail/headers/rewrite.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { delegateHeaderEdits } from '#domain/mail/status/delegate-mark.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
-import { hasGatewayStatus, statusEdits } from '#domain/mail/status/status.ts';
+import { buildStatusEdits, hasGatewayStatus } from '#domain/mail/status/status.ts';
 import { removeGatewayTags } from '#domain/mail/status/subject-tags.ts';
 import { buildStrippedMessage } from '#domain/mail/stripped-message.ts';
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
@@ -84,7 +84,6 @@ export async function rewriteMessage(
   const numberOutcome = ports.resumed ? null : await storeSubjectNumber(message, facts, ports.callMain);
   const passwords = await requestPdfPasswords(message, facts, subjectCommands(policy, facts), ports);
   const mailboxes = await requestMailboxes(message, facts, ports);
-  // `book` is the compiled rule set, and its own `book` is the source.
   const rewritePolicy: RewritePolicy = {
     commands: (recipient) => subjectCommands(getPolicy(recipient), facts),
     autocrypt: policy.book.book.autocrypt ?? true,
@@ -135,11 +134,11 @@ export async function rewriteGroups(
   const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
   const message = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
   const plans = message.plans.map((plan) =>
-    [passwords, mailboxes].some((entries) => entries.get(plan.recipient)?.answer.kind === 'waits')
+    [passwords, mailboxes].some((entries) => entries.get(plan.recipient)?.response.kind === 'deferred')
       ? { ...plan, copies: [] }
       : plan,
   );
-  const autocrypt = policy.autocrypt ? await ownAutocrypt(message, facts) : null;
+  const autocrypt = policy.autocrypt ? await buildAuthorAutocrypt(message, facts) : null;
   const uploadLinks = await requestUploadLinks({ ...message, plans }, facts, policy.commands, ports);
   const groups: CopyGroup[] = [];
   for (const group of groupCopies({ ...message, plans }, traits, new Set(uploadLinks.keys()))) {
@@ -180,7 +179,7 @@ export async function rewriteGroups(
 type RewritePorts = Pick<PipelinePorts, 'callMain'> & {
   readonly keys: Pick<PipelinePorts['keys'], 'mac'>;
   /** Absent in a dry run, where there is no upstream gateway. */
-  readonly settings?: Pick<PipelinePorts['settings'], 'afterGateway' | 'hostname'>;
+  readonly settings?: Pick<PipelinePorts['settings'], 'upstreamGatewayListeners' | 'hostname'>;
 };
 
 interface RewriteSettings {
@@ -207,7 +206,7 @@ export async function rewriteVersion(
   message: PlannedMail,
   settings: RewriteSettings,
   ports: RewritePorts,
-): Promise<Version> {
+): Promise<MessageVersion> {
   const { commands, autocrypt, detachKeys, clientHasKey, unpackWinmail, language, files } = settings;
   const { allRecipientsInternal = false, conversation } = settings;
   const { copy } = group;
@@ -218,7 +217,7 @@ export async function rewriteVersion(
   const repaired = repairMime(source, !isIncoming && !isRetry && !copy.untouched);
   const converted = unpackCopy(repaired, {
     copy,
-    outside: isIncoming,
+    isIncoming,
     allRecipientsInternal,
     setting: unpackWinmail,
   });
@@ -245,14 +244,14 @@ export async function rewriteVersion(
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
   }
   // Keep the upstream gateway's status, unless this gateway has decrypted more.
-  if (copy.verify && !(hasStatus && !version.opened)) {
+  if (copy.verify && (!hasStatus || version.opened)) {
     if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
     if (detachKeys && isIncoming && message.from !== null)
       rewritten = await detachKeyFiles(rewritten, message.from, ports.callMain);
-    const edits = await statusEdits({
+    const edits = await buildStatusEdits({
       entity: rewritten.entity,
       verdict: version.verdict,
-      removedKeyFiles: rewritten.takenOut ?? [],
+      removedKeyFiles: rewritten.removedKeyFiles ?? [],
       conversions: version,
       tagSubject: clientHasKey ? tagForOwnClient(copy.verify, version.verdict) : copy.verify.tagSubject,
       spoolId: message.header.spoolId,
@@ -296,7 +295,7 @@ function withStripping(
   { automatic }: PlannedMail,
   language: Language,
   { settings }: RewritePorts,
-): Version {
+): MessageVersion {
   const { stripping } = copy.protection;
   if (!stripping) return version;
   if (!automatic) throw new Error('the message to strip is not an automatic message');
@@ -332,16 +331,16 @@ function tagForOwnClient(
 
 /** Whether the message has a status from our upstream gateway (docs/guides/hybrid.md). On other listeners, any status is forged. */
 async function hasUpstreamStatus(
-  version: Version,
+  version: MessageVersion,
   { header }: PlannedMail,
   { settings, keys }: RewritePorts,
 ): Promise<boolean> {
-  if (!settings?.afterGateway.includes(header.session.listener)) return false;
+  if (!settings?.upstreamGatewayListeners.includes(header.session.listener)) return false;
   return hasGatewayStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
 }
 
 /** Only if From is the author, because the field applies to that address alone. */
-async function ownAutocrypt(
+async function buildAuthorAutocrypt(
   { from, facts: { author } }: PlannedMail,
   facts: FactsResponse,
 ): Promise<Uint8Array | null> {
@@ -355,7 +354,7 @@ async function ownAutocrypt(
 const SUBJECT_FIELDS = ['Subject', 'Thread-Topic'];
 
 /** A subject that `edit` leaves unchanged keeps its bytes. */
-function withSubject(version: Version, edit: (subject: string) => string): Version {
+function withSubject(version: MessageVersion, edit: (subject: string) => string): MessageVersion {
   const { header } = version.entity;
   const edits = SUBJECT_FIELDS.flatMap((name) => {
     const key = name.toLowerCase();
@@ -368,7 +367,7 @@ function withSubject(version: Version, edit: (subject: string) => string): Versi
 }
 
 /** Applies header edits. Returns the same object if there are none. */
-function withEdits(version: Version, edits: readonly HeaderEdit[]): Version {
+function withEdits(version: MessageVersion, edits: readonly HeaderEdit[]): MessageVersion {
   if (edits.length === 0) return version;
   const { octets, entity } = version;
   const header = concatChunks(applyEdits(sliceOctets(octets, 0, entity.header.end), entity.header, edits));

@@ -2,7 +2,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { type BodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { parseContentChunks, withContent } from '../content/content.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -26,19 +26,19 @@ export async function requestUploadLinks(
   if (first === undefined) return new Map();
   const { octets, entity } = message;
   const isUnmodifiable = isSealed || isEncrypted || isSigned || isCalendar;
-  const areAdded = !isUnmodifiable && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
+  const linksWereAdded = !isUnmodifiable && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
   const notices = await callMain('uploadLinks', {
     spoolId: message.header.spoolId,
     sender,
     recipients,
-    areAdded,
+    linksWereAdded,
     subject: removeCommands(subject, getCommands(first)),
     messageId: firstValue(entity.header, 'message-id') ?? '',
   });
-  return areAdded ? notices : new Map();
+  return linksWereAdded ? notices : new Map();
 }
 
-export function withUploadLink(version: Version, notice: BodyNotice, scratch: string): Version {
+export function withUploadLink(version: MessageVersion, notice: BodyNotice, scratch: string): MessageVersion {
   const pieces = withBodyNotice(version.octets, version.entity, notice, 'top');
   return pieces ? withContent(version, parseContentChunks(pieces, scratch)) : version;
 }

@@ -10,7 +10,7 @@ import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { contentFieldsWithoutHp } from '#domain/mail/headers/header-restoration.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import { hasForgedTag } from '#domain/mail/status/forged-status.ts';
 import { hasInvalidSignature } from '#domain/mail/status/status.ts';
 import type { Copy } from '#domain/policy/planning/plan.ts';
@@ -18,9 +18,9 @@ import { parseContent, withContent } from '../content/content.ts';
 import { withSignedOriginals } from '../decrypt/payload.ts';
 
 /** Removes the signature, and attaches the original, if it would hide a warning or show a forged tag. */
-export function withVisibleStatus(version: Version, verify: Copy['verify']): Version {
+export function withVisibleStatus(version: MessageVersion, verify: Copy['verify']): MessageVersion {
   const { octets, entity, verdict } = version;
-  const content = signedContent(entity);
+  const content = unwrapSignedContent(entity);
   if (content === entity || verdict.signature === 'none') return version;
   if (!(verify?.tagSubject || verify?.inBody)) return version;
   // Wrapping ciphertext in a multipart would keep the recipient's own client from decrypting it.
@@ -44,7 +44,7 @@ export function withVisibleStatus(version: Version, verify: Copy['verify']): Ver
   return { ...replaced, signatureRemoved: true };
 }
 
-function signedContent(entity: MimeEntity): MimeEntity {
+function unwrapSignedContent(entity: MimeEntity): MimeEntity {
   const [content] = entity.children;
-  return content && entity.contentType.value === 'multipart/signed' ? signedContent(content) : entity;
+  return content && entity.contentType.value === 'multipart/signed' ? unwrapSignedContent(content) : entity;
 }

@@ -32,6 +32,7 @@ export function splitBatch(batch: Octets): Octets[] {
 export class FileBatches {
   readonly #scratchFolder: string;
   readonly #batches: SealedScratch[] = [];
+  /** The room in the current batch. Starts negative, so that the first file opens a batch. */
   #bytesLeft = -1;
 
   constructor(scratchFolder: string) {

@@ -1,5 +1,5 @@
 /**
- * What the scanners get of a message: the message itself, and every file in it as the gateway decodes it.
+ * Collects the input for virus scanners: the message itself, and every file in it as the gateway decodes it.
  *
  * A scanner's own MIME parser misses what mail clients show. ClamAV, for example, ignores the second part of a multipart/signed, and
  * an attached message that begins with a field it does not know. It also reports many files that it could not open as clean, so the
@@ -17,7 +17,7 @@ import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
 import { createTnefBudget, readTnef } from '#domain/formats/tnef/read-tnef.ts';
-import { signedCmsContent } from '#domain/mail/structure/cms-structure.ts';
+import { extractSignedCmsContent } from '#domain/mail/structure/cms-structure.ts';
 import { cmsKindFromPrefix, detectCmsKind } from '#domain/mail/structure/protection-kind.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import type { UnscannableCause } from '#domain/policy/scan-result.ts';
@@ -41,23 +41,28 @@ import {
 } from '#node/formats/inspection/embedded-files.ts';
 import { CHECKED_FILE_BYTES_MAX, createScanCheckLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { memberSizeLimit, type Scanner, scannerSizeLimit } from '#node/platform/config/scan-settings.ts';
+import {
+  archiveMemberSizeLimit,
+  type Scanner,
+  scannerSizeLimit,
+} from '#node/platform/config/scan-settings.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { type MailContent, parseContent, repairMime } from '../content/content.ts';
 import { detectPartProtection, readDecodedHead } from '../content/protected-part.ts';
 import { FileBatches } from './file-batches.ts';
 
 const PARTS_MAX = 5000;
+const CRLF_BYTES = 2;
 /** Each level of wrapping is read again. The budget is a multiple of the message's size, and room for decompression. */
 const READ_PASSES_MAX = 8;
 const DECOMPRESSED_BYTES_MAX = 100 * 1024 * 1024;
 /** The types, besides archives, that can be encrypted or contain files. */
-const DOCUMENT = /^application\/(?:pdf|rtf|mbox|x-ole-storage|vnd\.oasis\..*)$|[/+]xml$/;
+const DOCUMENT_TYPES = /^application\/(?:pdf|rtf|mbox|x-ole-storage|vnd\.oasis\..*)$|[/+]xml$/;
 const FILE_IN_HTML = /data:(?!image\/(?:png|jpeg|gif);)[^,]{0,200};base64,/i;
 /** The reader recognises HTML by its first tag, which the text of a message may lack. */
 const HTML_START = asciiBytes('<html>');
 /** The first byte of what `gpg --sign` writes (RFC 9580 §5.6). */
-const COMPRESSED_PACKET = [0xa0, 0xa1, 0xa2, 0xa3, 0xc8];
+const COMPRESSED_PACKET_TAGS = [0xa0, 0xa1, 0xa2, 0xa3, 0xc8];
 const CAUSES: Readonly<Record<UnreadableCause, UnscannableCause>> = {
   encrypted: 'encrypted',
   'too-large': 'too-large',
@@ -90,17 +95,17 @@ export async function collectScanItems(message: MailContent, ports: UnpackPorts)
   return { messages: [withRecognisableHeader(message.octets), ...files], unscannable: unpacker.unscannable };
 }
 
-/** Every type of scanner gets the message, but it may be any one of that type. */
+/** One scanner of each type gets the message, and it may be any of them, so each type counts with its lowest limit. */
 function maxScannedMemberBytes(scanners: readonly Scanner[]): number {
   const types = [...Map.groupBy(scanners, ({ type }) => type).values()];
-  return Math.max(0, ...types.map((fallbacks) => Math.min(...fallbacks.map(memberSizeLimit))));
+  return Math.max(0, ...types.map((fallbacks) => Math.min(...fallbacks.map(archiveMemberSizeLimit))));
 }
 
 /** A message that has only such parts is scanned once. */
 const isPlainBody = (entity: MimeEntity): boolean =>
   /^(?:multipart\/alternative|text\/plain|text\/html)$/.test(entity.contentType.value) &&
   entity.defects.length === 0 &&
-  entity.end - entity.epilogueStart <= 2 &&
+  entity.end - entity.epilogueStart <= CRLF_BYTES &&
   getFileName(entity) === '';
 
 class Unpacker {
@@ -143,7 +148,7 @@ class Unpacker {
     const type = entity.contentType.value;
     if (this.#partsLeft-- <= 0) return this.#markUnscannable('too-large');
     // A bounce may quote only the header of an encrypted message.
-    if (entity.end - entity.bodyStart <= 2) return;
+    if (entity.end - entity.bodyStart <= CRLF_BYTES) return;
     const protection = detectPartProtection(part);
     if (protection?.kind === 'encrypted') this.#markUnscannable('encrypted');
     if (entity.children.length === 0) {
@@ -177,16 +182,16 @@ class Unpacker {
     const isMessage = /^message\/(?:rfc822|global)$/.test(declaredType) || /\.eml$/i.test(name);
     const isEncodedMultipart =
       declaredType.startsWith('multipart/') && entity.defects.includes('encoded-composite');
-    const isCompressedOpenPgp = /\.(?:pgp|gpg)$/i.test(name) && COMPRESSED_PACKET.includes(head[0] ?? 0);
+    const isCompressedOpenPgp = /\.(?:pgp|gpg)$/i.test(name) && COMPRESSED_PACKET_TAGS.includes(head[0] ?? 0);
     if (declaredType === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp)
       this.#markUnscannable('unsupported');
     else if (isCiphertext(type)) this.#markUnscannable('encrypted');
     else if (type === 'application/vnd.ms-tnef') this.#readWinmail(readBody());
-    else if (cms === 'compressed' || (cms === 'signed' && signedCmsContent([readBody()])))
+    else if (cms === 'compressed' || (cms === 'signed' && extractSignedCmsContent([readBody()])))
       await this.#unwrap(part);
     else if (isCalendarOrCard(head))
       this.#addEmbedded(extractCalendarContent(latin1Text(unfoldLines(readBody()))));
-    else if (isArchive(type) || DOCUMENT.test(type)) await this.#checkDocument(readBody());
+    else if (isArchive(type) || DOCUMENT_TYPES.test(type)) await this.#checkDocument(readBody());
     else if (mayEndInZip && isArchive(sniffMediaType(readBody()))) await this.#checkDocument(readBody());
     else if (isMessage || (type === 'message/rfc822' && !isPlainBody(entity)))
       this.#addMessage(this.#writeToScratch(decodedBody(octets, entity)));
@@ -201,7 +206,7 @@ class Unpacker {
     if (bytes.length > CHECKED_FILE_BYTES_MAX) return this.#markUnscannable('too-large');
     const { unreadable, files = [] } = await this.#readDocument(
       { bytes, isText: false, depth: 0 },
-      { do: 'check', memberBytesMax: this.#memberBytesMax },
+      { kind: 'check', memberBytesMax: this.#memberBytesMax },
     );
     this.#signal?.throwIfAborted();
     for (const cause of unreadable) this.#markUnscannable(CAUSES[cause]);

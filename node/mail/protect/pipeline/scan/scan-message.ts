@@ -31,15 +31,16 @@ export async function scanMessage(
   if (scanners.length === 0) throw new ScanPending('no scanner is configured');
   let result: ScanResult = { scanners: [], ...(unscannable && { unscannable }) };
   let failure: string | null = null;
-  let isUnsure = true;
+  let isUnsure = true; // Until a scanner reports a message as definitely clean.
+
   let hasVirusScanner = false;
-  const checked = new Set<Octets>();
-  for (const fallbacks of Map.groupBy(scanners, ({ type }) => type).values())
+  const checkedMessages = new Set<Octets>();
+  for (const sameTypeScanners of Map.groupBy(scanners, ({ type }) => type).values())
     for (const message of messages) {
       // The batches of files have no header, so their spam score means nothing, and must not cause greylisting.
       const isOriginal = message === messages[0];
       const { name, response } = await scanWithFallback(
-        fallbacks,
+        sameTypeScanners,
         message,
         isOriginal ? envelope : undefined,
         ports,
@@ -50,7 +51,7 @@ export async function scanMessage(
       }
       if (!('isSpamFilter' in response)) hasVirusScanner = true;
       if (response.kind === 'clean' && !response.isUnsure) isUnsure = false;
-      if (response.kind === 'clean' && !response.isUnchecked) checked.add(message);
+      if (response.kind === 'clean' && !response.isUnchecked) checkedMessages.add(message);
       result = {
         ...result,
         scanners: [...result.scanners.filter((other) => other !== name), ...(name ? [name] : [])],
@@ -60,26 +61,28 @@ export async function scanMessage(
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
   if (failure !== null) throw new ScanPending(failure);
-  if (hasVirusScanner && !messages.every((message) => checked.has(message)))
+  if (hasVirusScanner && !messages.every((message) => checkedMessages.has(message)))
     return { unscannable: 'skipped', ...result };
   return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;
 }
 
 /** The name is empty if the message is too large for every scanner. */
 async function scanWithFallback(
-  fallbacks: readonly Scanner[],
+  sameTypeScanners: readonly Scanner[],
   message: Octets,
   envelope: ScanEnvelope | undefined,
   ports: Omit<ScanPorts, 'scanners'>,
 ): Promise<{ name: string; response: ScanResponse }> {
-  let failed: { name: string; response: ScanResponse } | null = null;
-  for (const scanner of fallbacks.filter((candidate) => message.sizeBytes <= scannerSizeLimit(candidate))) {
+  let firstFailure: { name: string; response: ScanResponse } | null = null;
+  for (const scanner of sameTypeScanners.filter(
+    (candidate) => message.sizeBytes <= scannerSizeLimit(candidate),
+  )) {
     const name = scannerName(scanner);
     const response = await scanWith(name, message, envelope, ports);
     if (response.kind !== 'failed') return { name, response };
-    failed ??= { name, response };
+    firstFailure ??= { name, response };
   }
-  return failed ?? { name: '', response: { kind: 'unscannable', cause: 'too-large' } };
+  return firstFailure ?? { name: '', response: { kind: 'unscannable', cause: 'too-large' } };
 }
 
 /** Splits a batch recursively while an unscannable file may mask a virus in another. */

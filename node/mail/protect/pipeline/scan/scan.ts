@@ -1,6 +1,6 @@
 /** Part of the stage `plan`: scans the versions of a message that the rules ask for, and adds the results to the facts. */
 
-import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { needsScan } from '#domain/policy/planning/plan-scan.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
@@ -9,7 +9,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { ScanPending, scanMessage } from './scan-message.ts';
 
-/** Half of the large messages that a worker takes, so that a silent scanner leaves room for mail that needs no scan. */
+/** Half of a worker's capacity for large messages, so that a hung scanner does not block other mail. */
 const SCANS_MAX = 4;
 /** If no running scan finishes within this time, the waiting messages return to the spool. */
 const STALLED_MS = 2000;
@@ -24,27 +24,27 @@ const runningScans = new Set<Promise<unknown>>();
  * Evaluates the rules, and again with the scan result if a plan needs one.
  * Throws if the message has to wait in the spool.
  */
-export async function decideWithScan<Decided extends { readonly plans: readonly RecipientPlan[] }>(
+export async function decideWithScan<Decision extends { readonly plans: readonly RecipientPlan[] }>(
   mail: DecryptedMail,
-  decide: (mail: DecryptedMail) => Decided,
+  decide: (mail: DecryptedMail) => Decision,
   ports: ScanStagePorts,
-): Promise<Decided> {
-  const decided = decide(mail);
-  const plansToScan = decided.plans.filter(needsScan);
-  if (plansToScan.length === 0) return decided;
+): Promise<Decision> {
+  const decision = decide(mail);
+  const plansToScan = decision.plans.filter(needsScan);
+  if (plansToScan.length === 0) return decision;
   const abortController = new AbortController();
   const scanning = withScanSlot(() => scanVersions(mail, plansToScan, ports, abortController.signal));
   try {
     const timeoutMs = ports.settings.scanning?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    return decide(await withTimeout(scanning, timeoutMs, deferBecause('the scan takes too long')));
+    return decide(await withTimeout(scanning, timeoutMs, createTimeoutHandler('the scan takes too long')));
   } finally {
-    abortController.abort(); // The spooled file is about to be closed.
+    abortController.abort(); // Stops the scan, because the spool file is about to be closed.
   }
 }
 
 async function withScanSlot<T>(scan: () => Promise<T>): Promise<T> {
   while (runningScans.size >= SCANS_MAX)
-    await withTimeout(Promise.race(runningScans), STALLED_MS, deferBecause('the scanners are busy'));
+    await withTimeout(Promise.race(runningScans), STALLED_MS, createTimeoutHandler('the scanners are busy'));
   const result = scan();
   const slot: Promise<unknown> = result.catch(() => {}).finally(() => runningScans.delete(slot));
   runningScans.add(slot);
@@ -69,7 +69,8 @@ async function scanVersions(
   const { collectScanItems } = await import('./scan-items.ts');
   const { envelope, session } = mail.header;
   const recipientFacts = new Map(mail.recipientFacts);
-  const getVersion = ({ recipient }: RecipientPlan): Version | undefined => mail.versions.get(recipient);
+  const getVersion = ({ recipient }: RecipientPlan): MessageVersion | undefined =>
+    mail.versions.get(recipient);
   for (const [version, group] of Map.groupBy(plans, getVersion)) {
     signal.throwIfAborted();
     const recipients = group.map(({ recipient }) => recipient);
@@ -94,6 +95,6 @@ async function scanVersions(
 }
 
 /** Returns a timeout handler that sends the message back to the spool. */
-const deferBecause = (cause: string) => (): never => {
+const createTimeoutHandler = (cause: string) => (): never => {
   throw new ScanPending(cause);
 };

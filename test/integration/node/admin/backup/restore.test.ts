@@ -243,16 +243,16 @@ describe('the backup process', () => {
   it('fails the restore test if the store returns different data, and leaves no scratch folder', async () => {
     const job = await start(null);
     try {
-      const file = await buffer(job.written());
+      const file = await buffer(job.streamBackup());
       await assert.rejects(job.testRestore(Readable.from([file.subarray(0, -1)])), /truncated or damaged/);
     } finally {
       await job.end();
     }
-    assert.ok(!existsSync(stage.parts.layout.unpacked));
+    assert.ok(!existsSync(stage.parts.layout.unpackedBackup));
   });
 
   it('does not report a backup as complete if it could not be written', async () => {
     const job = await start(join(folder, 'missing.yaml'));
-    await assert.rejects(buffer(job.written()), /missing\.yaml: no such file/).finally(job.end);
+    await assert.rejects(buffer(job.streamBackup()), /missing\.yaml: no such file/).finally(job.end);
   });
 });

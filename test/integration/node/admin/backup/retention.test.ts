@@ -23,7 +23,7 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { encryptBackup, generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
-import { spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
@@ -121,11 +121,11 @@ async function openGateway(folders = layout) {
         before: null,
         limit: 100,
       });
-      return sources.flatMap(({ moments }) => moments.map(spoolIdOfTimeKey));
+      return sources.flatMap(({ moments }) => moments.map(spoolIdFromTimeKey));
     },
     async deliveries(): Promise<number> {
       let total = 0;
-      await tally.hours(0, NOW / HOUR_MS + 1, (_hour, _kind, counts) => {
+      await tally.scanHours(0, NOW / HOUR_MS + 1, (_hour, _kind, counts) => {
         total += counts.smime ?? 0;
       });
       return total;

@@ -60,7 +60,7 @@ async function withApp(name: string) {
 
 async function byToken(maker: string, path: string, input: object): Promise<Response> {
   const request = { name: 'test', scope: ['cluster.recover', 'read'], days: 1, organisation: null };
-  const { token } = await web.services.tokens.make(request, web.by(maker));
+  const { token } = await web.services.tokens.create(request, web.by(maker));
   return fetch(`${web.url}/api/v1/${path}`, {
     method: 'POST',
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
@@ -164,8 +164,8 @@ describe('the break-glass account', () => {
     await web.admin.mutate('operators.setEnabled', { id: 'break-glass', enabled: false, reason: 'left' });
     const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
     ({ password } = made.data as { password: string });
-    const { app, identity, recovery } = parts.models.signIn.getCredentials('break-glass');
-    assert.deepEqual([app, identity, recovery], [null, null, []]);
+    const { app, identity, recoveryCodeDigests } = parts.models.signIn.getCredentials('break-glass');
+    assert.deepEqual([app, identity, recoveryCodeDigests], [null, null, []]);
   });
 
   it('cannot be locked out remotely, under any spelling of its name', async () => {

@@ -17,7 +17,7 @@ import {
 import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
@@ -55,10 +55,12 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
       queryAll: (ask) =>
         Promise.all(others.map(async (_, at) => ({ node: `${at}`, name: '', response: await ask(`${at}`) }))),
     },
-    others: {
-      waiting: async (node, question) =>
+    peerProxy: {
+      adminRequest: async (node, question) =>
         JSON.stringify(
-          await peerRequestTable([alertEmailHandler(others[Number(node)]!.parts)])(JSON.parse(question)),
+          await createPeerRequestDispatcher([alertEmailHandler(others[Number(node)]!.parts)])(
+            JSON.parse(question),
+          ),
         ),
     },
   };
@@ -115,7 +117,7 @@ it("are accepted from another gateway only for a channel's address", async (t) =
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
-    [await peerRequestTable([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }), queued()],
+    [await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }), queued()],
     [{ isQueued: false }, 0],
   );
 });

@@ -16,7 +16,7 @@ import {
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
@@ -53,10 +53,10 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
   return createAlertMonitor({
     ...parts,
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
-    fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
+    fetch: { post: (request) => guardedPost(request, parseAllowedRanges(['127.0.0.1/32'])) },
     isLeader: async () => true,
     gateways: { queryAll: async () => [] },
-    others: { waiting: async () => null },
+    peerProxy: { waiting: async () => null },
     ...more,
   });
 }

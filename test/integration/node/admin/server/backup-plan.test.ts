@@ -119,8 +119,8 @@ describe('the backup plan', () => {
     await set({ keepDays: 14 });
     const keys = [first.publicKey, second.publicKey].sort();
     await assert.rejects(set({ keys }), { code: 'needs-consent' });
-    const [asked] = stage.parts.models.approvals.open(stage.parts.nowMs());
-    await approvals.decide({ id: asked!.facts.approvalId, decision: 'approve', acts }, stage.by('anna'));
+    const [asked] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
+    await approvals.decide({ id: asked!.details.approvalId, decision: 'approve', acts }, stage.by('anna'));
     await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
     await set({ keys });
     assert.deepEqual((await backups.state()).plan?.keys, keys);

@@ -52,7 +52,7 @@ async function stage(t: TestContext) {
       queryAll: async (query) =>
         world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
-    others: { waiting: async () => JSON.stringify(world.peer) },
+    others: { adminRequest: async () => JSON.stringify(world.peer) },
     alertMonitor: { health: () => ({ sentAtMs: null, failure: null }) },
     servers: async () => ({ hostname: '', serviceName: null, rows: [world.web] }),
     latestDrill: async () => world.drill,

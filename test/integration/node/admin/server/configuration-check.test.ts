@@ -154,10 +154,10 @@ it("checks each organisation's own rules", async (t) => {
       parts,
       ruleSetDecider,
       ruleSetStream(owner),
-      { type: 'SaveRuleBookDraft', book: ruleSet },
+      { type: 'SaveRuleSetDraft', book: ruleSet },
       by(),
     );
-    await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'PublishRuleBookDraft' }, by());
+    await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'PublishRuleSetDraft' }, by());
   }
   assert.deepEqual(
     publishedFindings(parts).map(({ code, facts }) => `${code}: ${facts.rules}`),

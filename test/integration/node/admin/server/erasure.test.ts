@@ -25,7 +25,7 @@ import type { ErasureService } from '#node/admin/features/users/erasure/erasure-
 import {
   erasureService,
   findErasedPlaceholder,
-  finishErasures,
+  resumeErasures,
 } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
@@ -283,11 +283,11 @@ describe('an erasure', () => {
     const request = { address: ida, confirm: ida, despiteWaiting: false };
     await assert.rejects(broken.erase(request, stage.by('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
-    await finishErasures(parts, async () => true);
+    await resumeErasures(parts, async () => true);
     assert.equal((await imported()).length, 1, 'whoever began it may still be at work');
 
     stage.advance(61_000);
-    await finishErasures(parts, async () => true);
+    await resumeErasures(parts, async () => true);
     assert.deepEqual(await imported(), []);
     const proof = await erasure.proof({ address: ida, position: null });
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
@@ -362,7 +362,7 @@ describe('an erasure', () => {
     await assert.rejects(broken.erase({ address, confirm: address, despiteWaiting: false }, stage.by('cli')));
     await assert.rejects(erasure.proof({ address, position: null }), { code: 'unknown' });
     stage.advance(61_000);
-    await finishErasures(parts, async () => true);
+    await resumeErasures(parts, async () => true);
     assert.match(
       await erasure.proof({ address, position: null }),
       /Address: uma@[\s\S]*other certificates: 1/,
@@ -456,7 +456,7 @@ describe('an erasure', () => {
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });
     assert.equal(parts.models.certificates.listByAddress(zoe).length, 1);
-    const id = parts.models.approvals.open(parts.nowMs())[0]!.facts.approvalId;
+    const id = parts.models.approvals.listOpen(parts.nowMs())[0]!.details.approvalId;
     await approvals.decide({ id, decision: 'approve', acts }, stage.by('ben'));
     await erase(zoe, 'anna');
     assert.deepEqual([parts.models.certificates.listByAddress(zoe), await eventsWith(zoe)], [[], []]);
@@ -465,7 +465,7 @@ describe('an erasure', () => {
   it('is approved with the names that it removes, and ends the open requests that it changes', async () => {
     const address = 'yara@example.org';
     const approvals = createApprovalsService(parts, ACCESS_RULES);
-    const open = () => parts.models.approvals.open(parts.nowMs()).map(({ facts }) => facts);
+    const open = () => parts.models.approvals.listOpen(parts.nowMs()).map(({ details }) => details);
     const approve = (id: string) =>
       approvals.decide({ id, decision: 'approve', acts: ['erase-person'] }, stage.by('ben'));
     await importList('first', `mail,department\n${address},HR\n`);

@@ -52,8 +52,8 @@ it('shows, binds and stores the version that an upgrade would install', async (t
   const anna = webClient(web.url);
   await anna.signIn('anna', PASSWORD);
   await anna.mutate('upgrade.begin', { version: '9.1.0', reason: 'new release' });
-  const [{ about, exactly, call }] = asked as [GuardedAction];
+  const [{ about, boundInput, call }] = asked as [GuardedAction];
   assert.match(about.change!, /Version: 9\.1\.0/);
-  assert.partialDeepStrictEqual(exactly, { version: '9.1.0' });
+  assert.partialDeepStrictEqual(boundInput, { version: '9.1.0' });
   assert.equal(call?.input, '{"version":"9.1.0"}');
 });

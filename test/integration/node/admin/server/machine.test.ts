@@ -12,7 +12,7 @@ import { runHostAction, systemAlerts } from '#node/admin/features/system/host/lo
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { readServerIdentity } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/route-passwords.ts';
@@ -102,14 +102,16 @@ describe('a machine', () => {
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
-      const waiting = async (to: string, question: string) =>
-        to === 'id-b' ? JSON.stringify(await peerRequestTable(b.peerHandlers)(JSON.parse(question))) : null;
+      const adminRequest = async (to: string, question: string) =>
+        to === 'id-b'
+          ? JSON.stringify(await createPeerRequestDispatcher(b.peerHandlers)(JSON.parse(question)))
+          : null;
       const parts = {
         ...real.parts,
         layout,
         settings: { ...real.parts.settings, node, data: layout.root },
         cluster,
-        others: { waiting },
+        others: { adminRequest },
       };
       return systemService(parts, { status: async () => healthy });
     };
@@ -177,7 +179,7 @@ describe('a machine', () => {
     );
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
-      port.try({ change, seconds: 60 }, real.by('nina')),
+      port.beginTrial({ change, seconds: 60 }, real.by('nina')),
       /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });

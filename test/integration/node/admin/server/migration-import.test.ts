@@ -58,7 +58,7 @@ it('trusts only current roots that are not distrusted, and only when asked', asy
   const bytes = await zip(files);
   const anchors = (): string[] =>
     Object.entries(files).flatMap(([name, { certificate }]) =>
-      stage.parts.models.authorities.anchor(certificate.sha256) ? [name] : [],
+      stage.parts.models.authorities.findAnchor(certificate.sha256) ? [name] : [],
     );
   await run('keys', bytes);
   const id = `smime/${files.distrusted.certificate.sha256}`;
@@ -112,7 +112,7 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   assert.match(await result('old one,alice@example.org'), /^refused: .*is kept/);
   assert.match(await result('old one,eve@elsewhere.example'), /^refused: .*mail domains/);
   assert.match(await result('old one', true), /^new: .*weaker.*keep their own.*alice@example.org/);
-  assert.equal(pdf.pair('*', recipient).version, 0);
+  assert.equal(pdf.getPair('*', recipient).version, 0);
   assert.match(await result('old one'), /^imported/);
   assert.equal(pdf.resolvePairSender('carol@example.org', recipient, null), '*');
   assert.equal(pdf.resolvePairSender('alice@example.org', recipient, null), 'alice@example.org');

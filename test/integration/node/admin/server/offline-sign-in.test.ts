@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
@@ -148,7 +148,11 @@ describe('with offline operation enabled', () => {
 
   it('another gateway cannot use up codes far in the future', async () => {
     const step = Math.floor(two.clock.nowMs / TOTP_STEP_MS) + 1000;
-    await peerRequestTable(two.all.b.parts.codes.peerHandlers)({ ask: 'claim-code', operator: 'tina', step });
+    await createPeerRequestDispatcher(two.all.b.parts.codes.peerHandlers)({
+      ask: 'claim-code',
+      operator: 'tina',
+      step,
+    });
     assert.equal(await signIn('b', codeOf('b')), 'signed-in');
   });
 });

@@ -177,7 +177,7 @@ describe('the running admin API', () => {
     assert.equal(twice.error?.data.refusal, 'already-known');
     const unknown = await admin.query('certificates.get', { id: `smime/${'00'.repeat(32)}` });
     assert.equal(unknown.status, 404);
-    t.mock.method(web.services.people, 'domains', () => Promise.reject(new TypeError('a bug')));
+    t.mock.method(web.services.users, 'domains', () => Promise.reject(new TypeError('a bug')));
     const fault = await admin.query('people.domains');
     assert.equal(fault.status, 500);
     assert.equal(fault.error?.message, 'internal error');

@@ -16,10 +16,10 @@ import { filterQuarantineRows } from '#node/admin/features/mail/queue/quarantine
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
@@ -57,10 +57,10 @@ describe('the daily quarantine digest', () => {
 
   before(async () => {
     real = await realParts();
-    key = boxPrivateKey(newBoxKey().privateKey);
+    key = importBoxPrivateKey(newBoxKey().privateKey);
     mkdirSync(dirname(real.parts.layout.queuePublicKey), { recursive: true });
     mkdirSync(real.parts.layout.queueReady, { recursive: true });
-    writeFileSync(real.parts.layout.queuePublicKey, rawPublicKey(key));
+    writeFileSync(real.parts.layout.queuePublicKey, exportRawPublicKey(key));
   });
   after(() => real?.stop());
 

@@ -11,7 +11,7 @@ import { createLocalQueue, type LocalQueue } from '#node/admin/features/mail/que
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
@@ -19,8 +19,8 @@ import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts
 import { createQuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import {
+  allocateDamagedHoldId,
   buildHoldId,
-  damagedHoldId,
   quarantineFilePath,
   writeSidecar,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -69,9 +69,9 @@ async function twoGateways(t: TestContext) {
       { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
-  const empty = { held: () => [], candidates: () => [] } as unknown as LocalQueue;
+  const empty = { listQuarantined: () => [], candidates: () => [] } as unknown as LocalQueue;
   const queue = createClusterQueue(empty, gateways, async (_, query) =>
-    JSON.stringify(await peerRequestTable(queueHandlers(there))(JSON.parse(query))),
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(there))(JSON.parse(query))),
   );
   return {
     by,
@@ -81,7 +81,7 @@ async function twoGateways(t: TestContext) {
     service: createPreviewService({ ...parts, queue }),
     holdId: hold(buildHoldId(spoolId, ['a'])),
     otherId: hold(buildHoldId(spoolId, ['b'])),
-    damagedId: hold(damagedHoldId(layout, spoolId)),
+    damagedId: hold(allocateDamagedHoldId(layout, spoolId)),
     recorded: async () =>
       (await ledger.readStream(mailStream(spoolId))).map(({ kind, actor, reason }) => [kind, actor, reason]),
     /** Returns the request's ID. */
@@ -92,7 +92,7 @@ async function twoGateways(t: TestContext) {
     ) {
       const actor = by('anna', reason);
       const act = { type, part, sender: null, recipients: [], at: actor.atMs };
-      await perform(parts, messageActionsDecider, mailStream(spoolId), { type: 'RecordAct', act }, actor);
+      await perform(parts, messageActionsDecider, mailStream(spoolId), { type: 'RecordAction', act }, actor);
       return actor.requestId;
     },
   };

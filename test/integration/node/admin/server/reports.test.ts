@@ -29,15 +29,15 @@ import { openReportTally } from '#node/admin/features/monitoring/reports/report-
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
@@ -111,10 +111,10 @@ const brief = ({ rows }: MonthlyReport): string[] =>
 async function stage(t: TestContext) {
   const real = await realParts();
   const { layout, log, models, nowMs } = real.parts;
-  const key = boxPrivateKey(newBoxKey().privateKey);
+  const key = importBoxPrivateKey(newBoxKey().privateKey);
   for (const folder of [dirname(layout.queuePublicKey), layout.queueReady])
     mkdirSync(folder, { recursive: true });
-  writeFileSync(layout.queuePublicKey, rawPublicKey(key));
+  writeFileSync(layout.queuePublicKey, exportRawPublicKey(key));
   async function gateway(name: string) {
     const own = dataLayout(join(layout.root, name));
     mkdirSync(own.trace, { recursive: true });
@@ -161,9 +161,11 @@ async function stage(t: TestContext) {
       queryAll: async (query) => [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
     others: {
-      waiting: async (_node, text) =>
+      adminRequest: async (_node, text) =>
         peer.isUp
-          ? JSON.stringify(await peerRequestTable(reportHandlers(second.reports()))(JSON.parse(text)))
+          ? JSON.stringify(
+              await createPeerRequestDispatcher(reportHandlers(second.reports()))(JSON.parse(text)),
+            )
           : null,
     },
   };

@@ -57,8 +57,8 @@ before(async () => {
     await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, by());
   }
   const request = { days: 1, organisation: null };
-  token = await tokensService(parts).make({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
-  await tokensService(parts).make({ ...request, name: 'metrics', scope: ['metrics'] }, stage.by('carl'));
+  token = await tokensService(parts).create({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
+  await tokensService(parts).create({ ...request, name: 'metrics', scope: ['metrics'] }, stage.by('carl'));
   const provider = {
     name: 'Entra',
     issuer: 'https://id.example',

@@ -79,7 +79,7 @@ async function pass(ms: number): Promise<void> {
 }
 
 async function tokenOf(operator: string) {
-  const { id, token } = await two.all.a.tokens.make(
+  const { id, token } = await two.all.a.tokens.create(
     { name: 'script', scope: ['read'], days: 90, organisation: null },
     by(operator),
   );

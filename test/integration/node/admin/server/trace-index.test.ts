@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
-import { buildTrace, spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import {
@@ -47,13 +47,13 @@ describe('the trace index', () => {
     await rm(layout.root, { recursive: true, force: true });
   });
   const found = async (over: Partial<TraceSearch>): Promise<string[]> =>
-    (await index.find({ ...ALL, ...over })).moments.map(spoolIdOfTimeKey);
+    (await index.find({ ...ALL, ...over })).moments.map(spoolIdFromTimeKey);
   async function walk(over: Partial<TraceSearch>): Promise<string[]> {
     const seen: string[] = [];
     let before: string | null = null;
     do {
       const page: TraceMatches = await index.find({ ...ALL, ...over, before });
-      seen.push(...page.moments.map(spoolIdOfTimeKey));
+      seen.push(...page.moments.map(spoolIdFromTimeKey));
       before = page.next;
     } while (before !== null);
     return seen;

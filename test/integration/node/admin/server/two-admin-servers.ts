@@ -9,7 +9,7 @@ import { hashPassword } from '#node/admin/features/access/operators/password.ts'
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { catchUp, type SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { createSignInService } from '#node/admin/features/access/operators/sign-in-service.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -80,13 +80,15 @@ export async function twoAdminServers(
       }));
       return { self: name, quorum: isWritable(), members } as unknown as ClusterView;
     };
-    const waiting = async (node: string, request: string) =>
+    const adminRequest = async (node: string, request: string) =>
       link.cutAt === null
-        ? JSON.stringify(await peerRequestTable(claims.get(node)?.peerHandlers ?? [])(JSON.parse(request)))
+        ? JSON.stringify(
+            await createPeerRequestDispatcher(claims.get(node)?.peerHandlers ?? [])(JSON.parse(request)),
+          )
         : null;
     const layout = dataLayout(join(own.layout.root, name));
     const codes = createCodeClaims(
-      { ...own, cluster: { view }, others: { waiting } },
+      { ...own, cluster: { view }, peerProxy: { adminRequest } },
       openLocalStore(layout, 'used-codes', own.log),
     );
     claims.set(name, codes);

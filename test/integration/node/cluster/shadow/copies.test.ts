@@ -29,7 +29,7 @@ async function decide(gateway: FakeGateway, id: string, ...recipients: string[])
   const queueId = `${id}.0.0123456789ab`;
   const { layout } = gateway;
   writeFileSync(join(layout.queueReady, sgf(queueId)), 'queued');
-  writeFileSync(join(layout.spoolKept, sgf(id)), readFileSync(join(layout.spoolReady, sgf(id))));
+  writeFileSync(join(layout.spoolRetained, sgf(id)), readFileSync(join(layout.spoolReady, sgf(id))));
   rmSync(join(layout.spoolReady, sgf(id)));
   await gateway.tell({
     type: 'decided',
@@ -37,10 +37,10 @@ async function decide(gateway: FakeGateway, id: string, ...recipients: string[])
     recipients: recipients.map((recipient) => ({
       recipient,
       copies: [{ queueId, deliverTo: recipient }],
-      open: false,
+      isIncomplete: false,
     })),
     queued: [queueId],
-    held: false,
+    hasQuarantinedPart: false,
   });
   return queueId;
 }
@@ -82,7 +82,7 @@ describe('a message with a copy', () => {
     rmSync(join(a.layout.queueReady, sgf(queueId)));
     await a.tell({ type: 'gone', spoolId: id, queueId: `${queueId}.f1.0` });
     await until(() => copies(b).length === 0, WITHIN_MS, waiting('copy still there'));
-    assert.deepEqual(a.names(a.layout.spoolKept), []);
+    assert.deepEqual(a.names(a.layout.spoolRetained), []);
   });
 
   it('is adopted by its holder when the owner is lost, without the recipients who already have it', async () => {
@@ -234,7 +234,7 @@ describe('a gateway that comes back', () => {
     await until(() => !back.shadow.counts().returning, WITHIN_MS, waiting('still returning'));
     assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'go']);
     assert.deepEqual(back.names(back.layout.spoolReady), [sgf(alone)]);
-    assert.deepEqual(back.names(back.layout.spoolKept), []);
+    assert.deepEqual(back.names(back.layout.spoolRetained), []);
     const commands = back.names(back.layout.queueCommands);
     assert.match(readFileSync(join(back.layout.queueCommands, commands[0]!), 'utf8'), new RegExp(queueId));
     await until(() => copies(b).includes(sgf(alone)), WITHIN_MS, waiting('not copied'));

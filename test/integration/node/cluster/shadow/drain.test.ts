@@ -35,15 +35,15 @@ const sgf = (id: string): string => `${id}.sgf`;
 
 /** The pipeline has quarantined the whole message, and keeps the original. */
 async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
-  const { spoolReady, spoolKept, spoolQuarantine } = gateway.layout;
+  const { spoolReady, spoolRetained, spoolQuarantine } = gateway.layout;
   writeFileSync(join(spoolQuarantine, `${id}.0123456789ab.sgf`), 'held');
-  renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
+  renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
   await gateway.tell({
     type: 'decided',
     spoolId: id,
-    recipients: [{ recipient: 'x@example.com', copies: [], open: true }],
+    recipients: [{ recipient: 'x@example.com', copies: [], isIncomplete: true }],
     queued: [],
-    held: true,
+    hasQuarantinedPart: true,
   });
 }
 
@@ -92,7 +92,7 @@ describe('a draining gateway', () => {
     await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
     assert.equal(readFileSync(join(b.layout.spoolReady, sgf(id)), 'utf8'), 'sealed');
-    assert.deepEqual([...a.names(a.layout.spoolQuarantine), ...a.names(a.layout.spoolKept)], []);
+    assert.deepEqual([...a.names(a.layout.spoolQuarantine), ...a.names(a.layout.spoolRetained)], []);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     cluster.depart(null);
     assert.equal(accepting(a), true);
@@ -107,18 +107,18 @@ describe('a draining gateway', () => {
     for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
     await quarantine(a, waits);
     // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
-    const { spoolReady, spoolKept, queueReady, queueState } = a.layout;
+    const { spoolReady, spoolRetained, queueReady, queueState } = a.layout;
     const file = join(queueReady, sgf(queueIdFor(delivered)));
     for (const folder of [queueReady, queueState]) mkdirSync(folder, { recursive: true });
     writeFileSync(file, 'queued');
-    renameSync(join(spoolReady, sgf(delivered)), join(spoolKept, sgf(delivered)));
+    renameSync(join(spoolReady, sgf(delivered)), join(spoolRetained, sgf(delivered)));
     appendFileSync(journalPath(a.layout), `${JSON.stringify({ gone: queueIdFor(delivered) })}\n`);
     cluster.depart('a');
     await reached('a', ({ handedOver }) => handedOver > 0);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
     rmSync(file);
     await reached('a', ({ left }) => left === 0);
-    assert.deepEqual(a.names(spoolKept), []);
+    assert.deepEqual(a.names(spoolRetained), []);
     await until(
       () => b.names(join(b.layout.shadow, 'a', '1')).length === 0,
       WITHIN_MS,
@@ -218,11 +218,11 @@ describe('a draining gateway', () => {
     const a = cluster.at('a');
     const ids = [mailOf('a'), mailOf('a'), mailOf('a')] as const;
     const [waits, stopped, asked] = ids;
-    const { spoolReady, spoolKept, queueReady, queueCommands, shadow } = a.layout;
+    const { spoolReady, spoolRetained, queueReady, queueCommands, shadow } = a.layout;
     // A drain puts a message on hold only if it can be handed over, which takes its original.
     for (const id of [waits, asked]) {
       await a.accept(id, Buffer.from('sealed'));
-      renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
+      renameSync(join(spoolReady, sgf(id)), join(spoolRetained, sgf(id)));
     }
     mkdirSync(queueReady, { recursive: true });
     for (const id of ids) {

@@ -100,8 +100,8 @@ export class FakeCluster {
 
   async start(node: string): Promise<FakeGateway> {
     const layout = dataLayout(join(this.folder, this.#folders.get(node) ?? node));
-    const { spoolIncoming, spoolReady, spoolKept, spoolQuarantine, queueReady } = layout;
-    for (const folder of [spoolIncoming, spoolReady, spoolKept, spoolQuarantine, queueReady]) {
+    const { spoolIncoming, spoolReady, spoolRetained, spoolQuarantine, queueReady } = layout;
+    for (const folder of [spoolIncoming, spoolReady, spoolRetained, spoolQuarantine, queueReady]) {
       mkdirSync(folder, { recursive: true });
     }
     if (this.#names.includes(node) && !(this.voter !== null && this.#cutOff.has(node))) this.#alive.add(node);
@@ -344,7 +344,7 @@ function fakeGateway(
       rmSync(draft);
       return answer.outcome === 'copied';
     },
-    tell: (...notifications) => progress.call('news', { news: notifications }),
+    tell: (...notifications) => progress.call('notify', { notifications }),
     verdicts: async (...ids) => (await progress.call<{ verdicts: Verdict[] }>('verdicts', { ids })).verdicts,
     names: (folder) => namesBelow(folder),
   };

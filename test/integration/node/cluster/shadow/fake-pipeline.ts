@@ -17,7 +17,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
-import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
@@ -42,7 +42,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     const header = {
       envelope: { recipients: all.map((address) => ({ address })) },
     } as unknown as SpoolHeader;
-    return (done ? remainingRecipients(header, done).open : header).envelope.recipients.map(
+    return (done ? splitRemainingRecipients(header, done).remaining : header).envelope.recipients.map(
       ({ address }) => address,
     );
   }
@@ -67,7 +67,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     if (departedQueueIds(layout).has(queueId)) return queueId; // `send` drops such a file.
     writeFileSync(queueFile(queueId), address);
     const recipients = [{ address, state: 'waiting' }];
-    const isOnHold = extractOnHoldParts(readPriorProgress(layout, spoolId)?.left ?? []).has(address);
+    const isOnHold = extractOnHoldParts(readPriorProgress(layout, spoolId)?.sentIds ?? []).has(address);
     const kind = address.includes('-copy@') ? 'copy' : 'mail';
     journal({
       queueId,
@@ -83,7 +83,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   }
 
   async function decide(spoolId: string): Promise<void> {
-    const [path, kept] = [layout.spoolReady, layout.spoolKept].map((folder) =>
+    const [path, kept] = [layout.spoolReady, layout.spoolRetained].map((folder) =>
       join(folder, `${spoolId}.sgf`),
     );
     if (!existsSync(path!)) return;
@@ -92,7 +92,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       return {
         recipient,
         copies: queueId ? [{ queueId, deliverTo: recipient }] : [],
-        open: queueId === null,
+        isIncomplete: queueId === null,
       };
     });
     renameSync(path!, kept!);
@@ -103,7 +103,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       spoolId,
       recipients,
       queued,
-      held: recipients.some(({ open }) => open),
+      hasQuarantinedPart: recipients.some(({ isIncomplete }) => isIncomplete),
     });
   }
 

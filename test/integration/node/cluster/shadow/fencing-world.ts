@@ -68,7 +68,7 @@ interface Notes {
   readonly adopted: Map<string, { epoch: number; to: string }>;
   readonly before: Map<number, string>;
   readonly unclaimed: Set<string>;
-  ownerChecks: boolean;
+  ownerSupportsUnclaimed: boolean;
 }
 
 class FakeEtcd {
@@ -171,7 +171,7 @@ class Gateway {
       registry,
       pendingHolders: () => [],
       mayHaveUnknownCopy: () => false,
-      registryComplete: () => this.complete,
+      isRegistryComplete: () => this.complete,
       nowNs: () => time.nowNs,
       nowMs: () => time.nowMs,
       leaseTtlMs: TTL_MS,
@@ -212,7 +212,7 @@ class Gateway {
         return answer;
       },
       queryTakenOver: async () => null,
-      messagesOnDisk: async () => [...this.mails],
+      listMessagesOnDisk: async () => [...this.mails],
       dropMessages: async (ids) => {
         for (const id of ids) this.mails.delete(id);
       },
@@ -297,7 +297,7 @@ class Gateway {
       },
       settledEpoch: () => (this.ownSpool.isReturning ? null : this.ownSpool.epoch()),
       isOutdated: (owner, epoch) => this.takeover.findNewerClaim(owner, epoch) !== null,
-      newRound: () => String(world.random.next(2 ** 30)),
+      newRoundId: () => String(world.random.next(2 ** 30)),
     });
     this.check = new StandbyCheck({
       ...shared,
@@ -325,11 +325,11 @@ class Gateway {
     const notes = this.getOwnerNotes(owner);
     return {
       unclaimed: notes.unclaimed,
-      ownerChecks: notes.ownerChecks,
+      ownerSupportsUnclaimed: notes.ownerSupportsUnclaimed,
       getProgress: () => null,
       forgetProgress: () => {},
-      recordOwnerChecks: async () => {
-        notes.ownerChecks = true;
+      recordOwnerSupport: async () => {
+        notes.ownerSupportsUnclaimed = true;
       },
       recordUnclaimed: async (ids, to) => {
         for (const id of ids.filter((candidate) => !notes.adopted.has(candidate))) {
@@ -354,7 +354,7 @@ class Gateway {
       adopted: new Map(),
       before: new Map(),
       unclaimed: new Set(),
-      ownerChecks: false,
+      ownerSupportsUnclaimed: false,
     };
     this.notes.set(owner, notes);
     return notes;

@@ -84,7 +84,7 @@ describe('waiting messages', { concurrency: true }, () => {
     const quarantined = await world.accept('a', QUARANTINED);
     const deferred = await world.accept('a', LATER);
     for (const id of [quarantined, deferred])
-      rmSync(join(world.cluster.at('a').layout.spoolKept, `${id}.sgf`));
+      rmSync(join(world.cluster.at('a').layout.spoolRetained, `${id}.sgf`));
     await world.restart('a');
     await world.start('b');
     const uncopied = async (): Promise<Uncopied> =>
@@ -165,9 +165,9 @@ describe('what an operator has deleted', { concurrency: true }, () => {
       60_000,
       () => 'not adopted',
     );
-    const { recipients, bounced, left } = readPriorProgress(layout, id)!;
+    const { recipients, bounced, sentIds } = readPriorProgress(layout, id)!;
     assert.deepEqual(
-      [[...recipients], [...bounced], left.has(notice)],
+      [[...recipients], [...bounced], sentIds.has(notice)],
       [[QUARANTINED, LATER], [QUARANTINED_TOO], true],
     );
   });

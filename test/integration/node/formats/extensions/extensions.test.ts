@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { chooseEncryptionAlgorithms } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { checkExtensions } from '#node/formats/extensions/check-extensions.ts';
@@ -35,7 +35,7 @@ describe('the extension that the documentation shows', () => {
     const sending = chooseEncryptionAlgorithms([
       { certificate, capabilities: findProfileCapabilities(profile) },
     ]);
-    const made = envelop({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
+    const made = createEnvelope({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
     return Buffer.concat([...made.chunks()]);
   };
   const opened = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {

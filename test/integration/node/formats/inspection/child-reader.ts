@@ -49,7 +49,7 @@ const ACTS: Record<string, (argument: string) => object | Promise<object>> = {
 
 async function respond({ bytes, limits }: DocumentRequest): Promise<void> {
   const [act = '', argument = ''] = Buffer.from(bytes).toString().replace('%PDF-', '').split(' ');
-  writeFileSync(3, encodeFrame({ unreadable: [], left: limits, ...(await ACTS[act]!(argument)) }));
+  writeFileSync(3, encodeFrame({ unreadable: [], remainingLimits: limits, ...(await ACTS[act]!(argument)) }));
 }
 process.stdin.on(
   'data',

@@ -167,7 +167,7 @@ describe('a document process', () => {
     return processes;
   }
   const request = (act: string, more: Partial<DocumentRequest> = {}): DocumentRequest => ({
-    task: { do: 'text', charactersMax: 1000 },
+    task: { kind: 'text', charactersMax: 1000 },
     bytes: Buffer.from(act),
     isText: false,
     depth: 0,
@@ -251,7 +251,7 @@ describe('a document process', () => {
   it('makes mail wait if the host denies it processor time or memory', async (t) => {
     const { read } = started(t);
     const isDeferred = (error: NodeJS.ErrnoException): boolean =>
-      classifyFault(error.code) === 'elsewhere' && mayBePermanent(error);
+      classifyFault(error.code) === 'dependency' && mayBePermanent(error);
     const pid = Number((await read(request('pid'))).text);
     process.kill(pid, 'SIGSTOP');
     await assert.rejects(read(request('pid', { timeoutMs: 500, waitMs: 0 })), isDeferred);
@@ -276,7 +276,7 @@ describe('a document process', () => {
       findings(withFiles(file('a.pdf', '%PDF-1.7')), read),
       (error: NodeJS.ErrnoException) => {
         assert.match(error.message, /^the document reader cannot be started: .*Cannot find module/);
-        return classifyFault(error.code) === 'elsewhere';
+        return classifyFault(error.code) === 'dependency';
       },
     );
   });

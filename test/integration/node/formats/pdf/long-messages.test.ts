@@ -10,7 +10,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { splitIntoBatches } from '#node/formats/pdf/layout/batches.ts';
 import type { PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
-import { BODY, paragraph, textRun } from '#node/formats/pdf/layout/styles.ts';
+import { BODY_STYLE, paragraph, textRun } from '#node/formats/pdf/layout/styles.ts';
 import { placeBlocks } from '#node/formats/pdf/make-pdf.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { allSides, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
@@ -41,7 +41,7 @@ describe('a message of hundreds of pages', () => {
     assert.ok(parsed.kind === 'continue');
     const entity = parsed.mail;
     const line = 'a line of this letter '.repeat(50);
-    const blocks = Array.from({ length: 100 }, () => paragraph([textRun(line, BODY)]));
+    const blocks = Array.from({ length: 100 }, () => paragraph([textRun(line, BODY_STYLE)]));
     let nowMs = 0;
     const place = () => {
       let placed = 0;
@@ -72,7 +72,7 @@ describe('a message of hundreds of pages', () => {
 });
 
 describe('chunks of a message', () => {
-  const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY)]);
+  const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY_STYLE)]);
   const textIn = (block: Block): string => {
     if (block.kind === 'paragraph')
       return block.inlines.map((inline) => (inline.kind === 'text' ? inline.text : '')).join('');

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { offerPairing } from '#node/partners/webmail/link/offer-pairing.ts';
-import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
+import { issuePairingToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { discardDemoMailboxes } from '#node/partners/webmail/store/demo-mailboxes.ts';
@@ -35,7 +35,7 @@ function pairBuiltIn(layout: Layout, { isDemo }: { isDemo: boolean }): void {
 }
 
 function pairWithToken({ webmail }: Layout): void {
-  const token = newToken(
+  const token = issuePairingToken(
     webmail,
     { host: '127.0.0.1', port: 2, fingerprint: FINGERPRINT },
     { nowMs: Date.now() },

@@ -26,10 +26,10 @@ import { assertRootOwnedProgram, runAsFolderOwner } from '#node/admin/cli/core/g
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import { buildPermissionArgs, PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { syncedFolders } from '#node/host/supervisor/sync-service.ts';
-import type { Users } from '#node/host/systemd/acl-text.ts';
+import type { SystemUsers } from '#node/host/systemd/acl-text.ts';
 import { ALL_PROCESSES, folderPermissions, type Principal } from '#node/host/systemd/rights-table.ts';
 import { applyPermissions } from '#node/host/systemd/set-rights.ts';
-import { applySettingsPermissions } from '#node/host/systemd/settings-rights.ts';
+import { applySettingsPermissions } from '#node/host/systemd/settings-permissions.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
@@ -37,7 +37,7 @@ import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 
 const users = Object.fromEntries(
   ALL_PROCESSES.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
-) as Users;
+) as SystemUsers;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
 const layout = dataLayout(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));

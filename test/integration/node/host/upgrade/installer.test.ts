@@ -49,11 +49,11 @@ function pack(version: string, { name = 'sealgate', more = '', to = folder } = {
 async function installed(version: string) {
   await installer.install(version);
   await until(
-    async () => (await installer.last())?.end !== 'running',
+    async () => (await installer.getLastInstallation())?.status !== 'running',
     60_000,
     () => 'it still runs',
   );
-  return installer.last();
+  return installer.getLastInstallation();
 }
 
 describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no Debian' }, () => {
@@ -80,10 +80,10 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
   });
 
   it('offers newer versions of this package only, and no file that others can change or replace', async () => {
-    assert.deepEqual(await installer.offers(), ['3.0', '4.0']);
+    assert.deepEqual(await installer.listVersions(), ['3.0', '4.0']);
     for (const open of [folder, root]) {
       chmodSync(open, 0o775);
-      assert.deepEqual(await installer.offers(), [], open);
+      assert.deepEqual(await installer.listVersions(), [], open);
       chmodSync(open, 0o755);
     }
   });
@@ -91,20 +91,20 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
   it('accepts only an available version', async () => {
     for (const asked of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
       await assert.rejects(installer.install(asked), /refuses: this version is not available/, asked);
-    assert.equal(await installer.last(), null);
+    assert.equal(await installer.getLastInstallation(), null);
   });
 
   it('reports the result of an installation', async () => {
     assert.match((await installed('4.0'))?.problem ?? '', /Depends: nowhere/);
-    assert.partialDeepStrictEqual(await installed('3.0'), { version: '3.0', end: 'done' });
-    assert.deepEqual(await installer.offers(), ['4.0']);
+    assert.partialDeepStrictEqual(await installed('3.0'), { version: '3.0', status: 'done' });
+    assert.deepEqual(await installer.listVersions(), ['4.0']);
   });
 
   it('does not report an installation as running forever after a power cut', async () => {
     put('state/last', '4.0 1 running\n');
-    assert.match((await installer.last())?.problem ?? '', /was interrupted/);
+    assert.match((await installer.getLastInstallation())?.problem ?? '', /was interrupted/);
   });
 
   it('reports when it cannot be reached', () =>
-    assert.rejects(createInstaller(join(root, 'none')).last(), /cannot be reached/));
+    assert.rejects(createInstaller(join(root, 'none')).getLastInstallation(), /cannot be reached/));
 });

@@ -69,8 +69,8 @@ function mailFromAlice(signed: Buffer, from = DEMO_USER): Buffer {
   return crlf(alice.run(['cms', '-encrypt', '-aes256', '-in', 'signed', ...header, 'bob.pem']));
 }
 
-const read = (raw: Buffer, known = NOBODY, recipients = [DEMO_PARTNER]) =>
-  readAsPartner(layout, partner, { raw, recipients, known, atMs: Date.now() });
+const read = (raw: Buffer, trustStore = NOBODY, recipients = [DEMO_PARTNER]) =>
+  readAsPartner(layout, partner, { raw, recipients, trustStore, atMs: Date.now() });
 
 describe('the partner', () => {
   it('has a certificate that OpenSSL accepts for signing and encrypting mail', () => {
@@ -140,7 +140,7 @@ describe('the partner reads', () => {
 describe('the partner replies', () => {
   it('signed, and encrypted to the enclosed certificate, and OpenSSL decrypts it', async () => {
     const raw = mailFromAlice(signedByAlice());
-    const request = { raw, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
+    const request = { raw, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
     const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
     assert.deepEqual([answer.from, answer.to], [DEMO_PARTNER, DEMO_USER]);
     assert.match(Buffer.from(answer.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
@@ -178,8 +178,8 @@ describe('the partner replies', () => {
           `--b\r\nContent-Type: application/octet-stream\r\n\r\n${message.toString('latin1')}\r\n--b--\r\n`,
         'latin1',
       );
-      const known = { authorities: [], openPgpKeys: [key] };
-      const request = { raw, recipients: [DEMO_PARTNER_PGP], known, atMs: now };
+      const trustStore = { authorities: [], openPgpKeys: [key] };
+      const request = { raw, recipients: [DEMO_PARTNER_PGP], trustStore, atMs: now };
       const { view } = await readAsPartner(layout, partner, request);
       assert.deepEqual([view.encryption, view.signature], ['opened', 'valid']);
       assert.equal(view.text, 'Grüße, the plans\n');
@@ -196,7 +196,7 @@ describe('the partner replies', () => {
 
   it('only where a reply is possible', async () => {
     const clear = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
-    const request = { raw: clear, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
+    const request = { raw: clear, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
     const refused = { code: 'not-answerable' };
     await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, request), refused);
     await assert.rejects(replyAsPartner(layout, partner, null, request), refused);

@@ -5,7 +5,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
-import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { listOwnOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
@@ -55,7 +55,7 @@ describe('the Autocrypt field', () => {
     const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'an answer');
     const opened = await openOpenPgp({
       message,
-      ownKeys: ownOpenPgpKeys(stage.models, alice),
+      ownKeys: listOwnOpenPgpKeys(stage.models, alice),
       keys: stage.gateway.ports.keys,
       findSigners: async () => [],
       budget: { remainingBytes: 10_000 },

@@ -36,7 +36,7 @@ const handle = createRequestHandler({
 
 async function problemOf(shape: CertificateShape): Promise<SignerResult['problem']> {
   const { certificate } = userCertificate(top, { ...years, ...shape });
-  const query = { certificate: certificate.der, others: [], atMs: now + 2 * HOUR_MS };
+  const query = { certificate: certificate.der, extraCertificates: [], atMs: now + 2 * HOUR_MS };
   return ((await handle('signer', query)) as SignerResult).problem;
 }
 

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { type Directory, directorySchema } from '#domain/users/directories.ts';
 import { createDirectoryCache, type DirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
@@ -48,7 +48,7 @@ interface Stage {
   readonly searches: DirectorySearch[];
   nowMs: number;
   /** Replaces the real lookup timeout, so that tests do not wait for it. */
-  withinMs: number;
+  timeoutMs: number;
 }
 
 function stage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
@@ -68,12 +68,12 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', userF
     users: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
     keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
-  const made: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), withinMs: 5000 };
+  const made: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), timeoutMs: 5000 };
   const fetch = {
     searchDirectory(wanted: DirectorySearch) {
       made.searches.push(wanted);
-      const timeoutMs = Math.min(wanted.timeoutMs, made.withinMs);
-      return searchDirectory({ ...wanted, timeoutMs }, allowedRanges(['127.0.0.0/8']));
+      const timeoutMs = Math.min(wanted.timeoutMs, made.timeoutMs);
+      return searchDirectory({ ...wanted, timeoutMs }, parseAllowedRanges(['127.0.0.0/8']));
     },
   };
   const keys = { openToken: async () => Buffer.from(LDAP_ADMIN.password) };
@@ -139,14 +139,14 @@ describe('an on-demand directory lookup', () => {
 
   it('leaves a user unknown while the directory is not responding, and backs off', async () => {
     const fixture = stage([silentUrl]);
-    fixture.withinMs = 200;
+    fixture.timeoutMs = 200;
     await fixture.people.prefetch([zoe]);
     const { unknown } = fixture.people.getUserFacts(zoe);
     assert.deepEqual(
       [unknown?.because, unknown?.otherwise, unknown?.waitMs],
       ['silent', 'hold', 10 * MINUTE],
     );
-    assert.match(fixture.people.factsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
+    assert.match(fixture.people.listFactsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
     const { length } = fixture.searches;
     await fixture.people.prefetch([zoe, 'another@example.org']);
     assert.equal(fixture.searches.length, length);
@@ -154,11 +154,11 @@ describe('an on-demand directory lookup', () => {
 
   it('tries the next server, and uses the last known result until that is too old', async () => {
     const fixture = stage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
-    fixture.withinMs = 2000;
+    fixture.timeoutMs = 2000;
     await fixture.people.prefetch([zoe]);
     assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
     fixture.nowMs += 60 * MINUTE;
-    fixture.withinMs = 1;
+    fixture.timeoutMs = 1;
     await fixture.people.prefetch([zoe]);
     assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
     fixture.nowMs += 61 * MINUTE;

@@ -38,7 +38,7 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
   const reported: FoundKeys[] = [];
   const answers: Record<string, (params: never) => unknown> = {
     keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
-    askKeySource: () => ({ kind: 'answered', found: { certificates: [], openPgp: [there] } }),
+    queryKeySource: () => ({ kind: 'answered', found: { certificates: [], openPgp: [there] } }),
     openPgpSigners: () => ({ keys: [] }),
     partnerKey: () => here,
     foundKeys: (keys: FoundKeys) => {

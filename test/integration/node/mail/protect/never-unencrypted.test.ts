@@ -68,7 +68,7 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
     address,
     {
       password: null,
-      answer: {
+      response: {
         kind: 'ready',
         senderLanguage: 'en',
         partnerLanguage: 'en',
@@ -144,7 +144,7 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
     timeStamp: () =>
       stamp === 'fails' ? failing() : { token: null, why: 'refused', isLate: stamp === 'late' },
     letterhead: () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
-    alertTurn: () => ({ kind: 'tell' }),
+    takeAlertQuota: () => ({ kind: 'send' }),
     tlsMethod: () => ({
       level: tls === 'dane' ? tls : null,
       cause: '',
@@ -182,8 +182,8 @@ function createRuleSet({ when, isMonitored, methods, otherwise, sign, form, time
       { name: 'rest', when: { always: true }, passes: unchanged },
     ],
   });
-  assert.ok('book' in read);
-  return read.book;
+  assert.ok('ruleSet' in read);
+  return read.ruleSet;
 }
 
 async function queuedOf(
@@ -194,7 +194,13 @@ async function queuedOf(
 ): Promise<QueueCopy[]> {
   const queued: QueueCopy[] = [];
   const ports = {
-    settings: { layout, node: 'gateway-1', hostname: 'gw.example.org', render: false, afterGateway: [] },
+    settings: {
+      layout,
+      node: 'gateway-1',
+      hostname: 'gw.example.org',
+      isRendererEnabled: false,
+      upstreamGatewayListeners: [],
+    },
     callMain: answerer(given),
     keys: {
       sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : failing()),
@@ -365,8 +371,8 @@ describe('a message that looks exempt from encryption', () => {
       ...beside,
       rules: [rule('first', when, first), rule('rest', { always: true }, rest)],
     });
-    assert.ok('book' in read);
-    return read.book;
+    assert.ok('ruleSet' in read);
+    return read.ruleSet;
   }
 
   /** What each external recipient gets. Only Bob has a certificate. */

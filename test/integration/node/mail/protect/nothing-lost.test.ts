@@ -12,7 +12,7 @@ import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { walkEntities } from '#domain/formats/mime/tree.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { UNPROTECTED } from '#domain/policy/planning/plan.ts';
 import status from '#locales/en/status.json' with { type: 'json' };
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
@@ -252,7 +252,7 @@ const PROTECTIONS: Readonly<Record<string, (entity: Buffer) => string>> = {
 };
 
 /** What a next hop without BINARYMIME receives. */
-async function delivered(version: Version, isBinary: boolean): Promise<Buffer> {
+async function delivered(version: MessageVersion, isBinary: boolean): Promise<Buffer> {
   const copy = { decrypt: true, verify: { tagSubject: false }, protection: UNPROTECTED, headerEdits: [] };
   const mail = { facts: { zone: 'outside', commands: new Set() }, header: { spoolId: 'x', session: {} } };
   const { octets } = await rewriteVersion(

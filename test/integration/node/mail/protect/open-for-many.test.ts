@@ -5,7 +5,7 @@ import { generateKey } from 'openpgp';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { scanPackets } from '#node/formats/crypto/openpgp/packets.ts';
@@ -73,7 +73,7 @@ describe('a message that is encrypted to a domain key', () => {
       namedBy: 'issuer-and-serial',
     } as const;
     const cms = toBuffer(
-      envelop(chunkedContent(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }),
+      createEnvelope(chunkedContent(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }),
     );
     const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
     let uses = 0;
@@ -94,7 +94,7 @@ describe('a message that is encrypted to each user', () => {
       ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,
     );
     const part = pkcs7(
-      toBuffer(envelop(chunkedContent(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })),
+      toBuffer(createEnvelope(chunkedContent(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })),
     );
     const recipients = named.map((user) => withCertificates([user]));
     const keys: UnwrapPort = {

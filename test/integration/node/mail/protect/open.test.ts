@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
@@ -36,7 +36,7 @@ before(() => {
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** As Alice gets it: opaque-signed by Bob, whose certificate is trusted. */
-async function opened(entity: string): Promise<Version> {
+async function opened(entity: string): Promise<MessageVersion> {
   writeFileSync(join(folder, 'entity'), entity);
   const form = ['-binary', '-nodetach', '-outform', 'DER'];
   const der = openssl('cms', '-sign', '-in', 'entity', '-signer', 'cert.pem', '-inkey', 'key.pem', ...form);
@@ -62,7 +62,7 @@ async function opened(entity: string): Promise<Version> {
   return version;
 }
 
-const textOf = (version: Version): string => Buffer.concat([...version.octets.chunks()]).toString();
+const textOf = (version: MessageVersion): string => Buffer.concat([...version.octets.chunks()]).toString();
 
 describe('a decrypted message', () => {
   it('has only CRLF line endings, whatever was in the envelope', async () => {

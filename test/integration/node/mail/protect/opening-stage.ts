@@ -17,8 +17,8 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { applyEdits } from '#domain/mail/headers/rewrite.ts';
-import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
-import { statusEdits } from '#domain/mail/status/status.ts';
+import type { ClassifiedMail, MessageVersion } from '#domain/mail/stages.ts';
+import { buildStatusEdits } from '#domain/mail/status/status.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -39,7 +39,7 @@ export const bob = 'bob@partner.example';
 export const dora = 'dora@partner.example';
 
 export interface ReadMail {
-  readonly version: Version;
+  readonly version: MessageVersion;
   /** Each leaf part, decoded: what the recipient's mail client shows or saves. */
   readonly parts: readonly { readonly type: string; readonly name: string; readonly text: string }[];
   /** The decoded bytes of each part that has a file name. */
@@ -126,7 +126,7 @@ export async function openingStage(
     return { problem: null, identity: { ...identity, issuer: null, claimedAtMs: null } };
   }
   const ports = {
-    settings: { layout, afterGateway: [] },
+    settings: { layout, upstreamGatewayListeners: [] },
     callMain,
     keys: createPartnerPort(keys),
   } as unknown as PipelinePorts;
@@ -182,7 +182,7 @@ export async function openingStage(
   };
 }
 
-async function readingOf(version: Version, language: Language): Promise<ReadMail> {
+async function readingOf(version: MessageVersion, language: Language): Promise<ReadMail> {
   const { octets, entity, verdict } = version;
   const parts = [...walkEntities(entity)]
     .filter((part) => part.children.length === 0)
@@ -193,7 +193,14 @@ async function readingOf(version: Version, language: Language): Promise<ReadMail
       return { type: part.contentType.value, name: getFileName(part), text };
     });
   const mac = async (): Promise<Uint8Array> => Buffer.from('mac');
-  const stamped = await statusEdits({ entity, verdict, tagSubject: 'problems', spoolId: 'x', language, mac });
+  const stamped = await buildStatusEdits({
+    entity,
+    verdict,
+    tagSubject: 'problems',
+    spoolId: 'x',
+    language,
+    mac,
+  });
   const header = parseMime(toOctets(concatChunks(applyEdits(octets, entity.header, stamped))));
   assert.ok(header.kind === 'continue');
   const fields = header.mail.header;
@@ -209,7 +216,7 @@ async function readingOf(version: Version, language: Language): Promise<ReadMail
   };
 }
 
-function filesIn({ octets, entity }: Pick<Version, 'octets' | 'entity'>): Record<string, Buffer> {
+function filesIn({ octets, entity }: Pick<MessageVersion, 'octets' | 'entity'>): Record<string, Buffer> {
   const named = [...walkEntities(entity)].filter(
     (part) => part.children.length === 0 && getFileName(part) !== '',
   );

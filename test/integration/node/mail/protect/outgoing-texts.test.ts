@@ -12,7 +12,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
@@ -40,7 +40,7 @@ function received(mail: Buffer): Buffer {
   ]);
 }
 
-async function stamped(mail: Buffer): Promise<Version> {
+async function stamped(mail: Buffer): Promise<MessageVersion> {
   const octets = toOctets(received(mail));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'held');

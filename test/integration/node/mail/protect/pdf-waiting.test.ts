@@ -21,15 +21,15 @@ import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { PdfPasswordRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -77,14 +77,14 @@ before(async () => {
   });
   await new Promise<void>((resolve) => messenger.listen(0, '127.0.0.1', resolve));
   messengerUrl = `http://127.0.0.1:${(messenger.address() as { port: number }).port}/orders`;
-  queueKey = boxPrivateKey(newBoxKey().privateKey);
+  queueKey = importBoxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
-  writeFileSync(gateway.layout.queuePublicKey, rawPublicKey(queueKey));
+  writeFileSync(gateway.layout.queuePublicKey, exportRawPublicKey(queueKey));
   const { ledger, keys } = gateway.ports;
-  const also = allowedRanges(['127.0.0.0/8']);
+  const also = parseAllowedRanges(['127.0.0.0/8']);
   ports = {
     models,
-    feed: { reached: feed },
+    feed: { waitForPosition: feed },
     ledger: {
       readStream: ledger.readStream,
       append: async (...given) => {
@@ -109,7 +109,7 @@ before(async () => {
   outbox = openOutbox({
     layout: gateway.layout,
     ledger: { ...ports.ledger, status: async () => ({ writable: !cutOff }) as LogStatus },
-    onCount: (count) => {
+    onSizeChange: (count) => {
       facts = count;
     },
     log: ports.log,
@@ -172,10 +172,10 @@ describe('an open invitation', () => {
   it('is repeated once on each reminder day, whichever gateway polls', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
     const answer = await createPdfPasswordHandler(ports)(question(bob));
-    assert.ok(answer.kind === 'waits' && answer.why === 'registration');
+    assert.ok(answer.kind === 'deferred' && answer.reason === 'registration');
     assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
     const second = await createPdfPasswordHandler(ports)(question(bob));
-    assert.ok(second.kind === 'waits' && second.invitationLink === null, 'one invitation for all');
+    assert.ok(second.kind === 'deferred' && second.invitationLink === null, 'one invitation for all');
     const other = createPdfReminderSender({ ...ports, node: 'gateway-2' });
     const mailings = createPdfReminderSender(ports);
     mkdirSync(gateway.layout.queueReady, { recursive: true });
@@ -194,7 +194,7 @@ describe('an open invitation', () => {
   it('expires on time', async () => {
     nowMs = AT + 14.1 * DAY;
     await createPdfReminderSender(ports)();
-    assert.equal(models.pdf.invitation(alice, bob).status, 'expired');
+    assert.equal(models.pdf.getInvitation(alice, bob).status, 'expired');
     await setPolicy({});
   });
 });
@@ -205,7 +205,7 @@ describe('a password that is delivered by the messenger', () => {
     messengerStatus = 503;
     const ask = question('carol@partner.example');
     const first = await createPdfPasswordHandler(ports)(ask);
-    assert.ok(first.kind === 'waits' && first.why === 'messenger');
+    assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(ask);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
@@ -246,7 +246,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     messengerStatus = 503;
     const ask = question('greta@partner.example');
     const first = await createPdfPasswordHandler(ports)(ask);
-    assert.ok(first.kind === 'waits' && first.why === 'messenger', 'made, and not taken yet');
+    assert.ok(first.kind === 'deferred' && first.reason === 'messenger', 'made, and not taken yet');
     cutOff = true;
     messengerStatus = 204;
     const second = await createPdfPasswordHandler(ports)(ask);
@@ -255,7 +255,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     assert.equal(orders.length, before + 2, 'refused once, taken once');
     assert.equal(facts, 1);
     const handedOver = (): boolean =>
-      models.pdf.pair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
+      models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
     assert.equal(handedOver(), false);
     cutOff = false;
     await until(
@@ -280,7 +280,7 @@ describe('without a quorum', () => {
     const again = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.ok(again.kind === 'ready' && !again.isNew);
     const fresh = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
-    assert.ok(fresh.kind === 'waits' && fresh.why === 'quorum');
+    assert.ok(fresh.kind === 'deferred' && fresh.reason === 'quorum');
     cutOff = false;
     const later = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
     assert.ok(later.kind === 'ready' && later.isNew);

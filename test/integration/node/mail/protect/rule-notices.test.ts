@@ -141,7 +141,7 @@ describe('an alert', () => {
       callMain: async (request: string) =>
         request === 'letterhead'
           ? buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en')
-          : { kind: 'tell' },
+          : { kind: 'send' },
     };
     const alerts = await buildRuleAlerts(
       { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },

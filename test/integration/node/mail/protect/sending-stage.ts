@@ -97,11 +97,11 @@ export async function sendingStage(): Promise<SendingStage> {
   };
   const publish: SendingStage['publish'] = async (ruleSet) => {
     const read = parseRuleSet({ version: 1, ...ruleSet });
-    assert.ok('book' in read, JSON.stringify(read));
+    assert.ok('ruleSet' in read, JSON.stringify(read));
     const at = Date.now();
-    const save = { type: 'SaveRuleBookDraft', book: read.book, at } as const;
+    const save = { type: 'SaveRuleSetDraft', book: read.ruleSet, at } as const;
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta());
-    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleBookDraft', at }, meta());
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft', at }, meta());
     await refresh();
   };
   await authority.ensure(meta());
@@ -117,10 +117,10 @@ export async function sendingStage(): Promise<SendingStage> {
     conversations: openMarkStore(gateway.layout.conversations, nowMs),
     handleAnnouncement: () => {},
     importOpenPgpKey: () => {},
-    areKept: async () => false,
+    areKeysStored: async () => false,
     async provision(address, method) {
       if (!models.users.mayHaveSeat(address)) return;
-      const user = { address, name: 'Alice', atFirstNeed: true };
+      const user = { address, name: 'Alice', isOnDemand: true };
       if (method === 'smime') await authority.enrol(user, meta());
       else await provisionOpenPgpKey(gateway.ports, { ...user, language: 'en' }, meta());
       await refresh();
@@ -128,12 +128,12 @@ export async function sendingStage(): Promise<SendingStage> {
     pdfPassword: () => assert.fail('no PDF here'),
     mailbox: () => assert.fail('no webmail here'),
     findDeliveries: () => assert.fail('no traces here'),
-    takeBack: async () => 'message',
+    recall: async () => 'message',
     recalledWhileWaiting: async () => [],
     search: offlineKeySearch(models),
     importFoundKeys: async () => {},
     timeStamp: () => assert.fail('no time stamp here'),
-    organisationOfListener: () => null,
+    findListenerOrganisation: () => null,
     challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
     nowMs,
   });
@@ -142,8 +142,8 @@ export async function sendingStage(): Promise<SendingStage> {
     layout: gateway.layout,
     node: 'gateway-1',
     hostname: 'gw.example.org',
-    render: false,
-    afterGateway: ['scanned'],
+    isRendererEnabled: false,
+    upstreamGatewayListeners: ['scanned'],
   };
   const ports = { settings, callMain, keys } as unknown as PipelinePorts;
   let mails = 0;
@@ -175,7 +175,7 @@ export async function sendingStage(): Promise<SendingStage> {
           policy,
           getPolicy: () => policy,
         }),
-        (addresses) => callMain('people', { addresses }),
+        (addresses) => callMain('lookUpUsers', { addresses }),
       );
       const opened = await decryptMessage(mail, facts, () => published.book, ports);
       const planned = { ...opened, plans: planMessage(opened, () => policy.book) };

@@ -22,7 +22,7 @@ before(async () => {
   gateway = await scratchGateway();
   const authority = createCertificateAuthority(gateway.ports, SETTINGS);
   await authority.ensure(meta());
-  await authority.enrol({ address: ALICE, name: 'Alice', atFirstNeed: false }, meta());
+  await authority.enrol({ address: ALICE, name: 'Alice', isOnDemand: false }, meta());
   for (const event of await gateway.events()) models.apply(event);
   endsMs = models.users.findEnrolled(ALICE)?.smime?.notAfter ?? 0;
 });

@@ -10,7 +10,7 @@ import type { TimeStampEvent } from '#domain/pki/certificates/time-stamp-servers
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import { createTimeStampProvider, type TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -52,7 +52,7 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
   const answer = createTimeStampProvider({
     models,
     log: pino({ enabled: false }),
-    fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.0/8'])) },
+    fetch: { exchange: (request) => guardedExchange(request, parseAllowedRanges(['127.0.0.0/8'])) },
     keys: { openToken: async ({ purpose, token }) => Buffer.from(`${purpose} ${token}`) },
     validator: createCertificateValidator(
       models,

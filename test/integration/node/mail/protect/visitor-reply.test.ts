@@ -24,7 +24,7 @@ it('overrides the rules for a reply only once visitors have been able to write',
   assert.equal(await isSentUnencrypted(), true);
 
   for (const uploadLinks of [true, false]) {
-    const settings = { ...contactSetting.zero, uploadLinks };
+    const settings = { ...contactSetting.initialState, uploadLinks };
     const command = { value: settings, at: Date.now() };
     await execute(stage.gateway.ports.ledger, contactSetting, contactSetting.stream, command, meta());
     await stage.refresh();

@@ -26,10 +26,10 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -71,10 +71,10 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
 before(async () => {
   gateway = await scratchGateway();
   pdfKeys = createPdfKeysClient(gateway.layout);
-  queueKey = boxPrivateKey(newBoxKey().privateKey);
+  queueKey = importBoxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
   mkdirSync(gateway.layout.queueReady, { recursive: true });
-  writeFileSync(gateway.layout.queuePublicKey, rawPublicKey(queueKey));
+  writeFileSync(gateway.layout.queuePublicKey, exportRawPublicKey(queueKey));
   const { ledger, keys } = gateway.ports;
   const post: FetchPort['post'] = async ({ headers, body }) => {
     orders.push(`${headers['sealgate-order']} ${Buffer.from(body).toString('utf8')}`);
@@ -91,7 +91,7 @@ before(async () => {
     log: pino({ level: 'silent' }),
     layout: gateway.layout,
     hostname: 'gateway.example.org',
-    feed: { reached: feed },
+    feed: { waitForPosition: feed },
     fetch: { post },
     ledger: {
       readStream: ledger.readStream,
@@ -159,8 +159,10 @@ describe('an external user who is to choose a password', () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
     const mia = 'mia@client.example';
     const first = await ask(mia);
-    assert.ok(first.kind === 'waits' && first.why === 'registration' && first.untilMs === nowMs + 14 * DAY);
-    assert.equal((await ask(mia)).kind, 'waits');
+    assert.ok(
+      first.kind === 'deferred' && first.reason === 'registration' && first.untilMs === nowMs + 14 * DAY,
+    );
+    assert.equal((await ask(mia)).kind, 'deferred');
     const [invitation, ...more] = await publishedNotices();
     assert.ok(invitation?.mail.includes('/welcome/') && more.length === 0);
     assert.deepEqual(await publishedNotices(), []);
@@ -173,7 +175,7 @@ describe('an external user who is to choose a password', () => {
     // The servers are notified, but the external user gets no email about it.
     assert.deepEqual(await publishedNotices(), [{ isClosed: true, mail: '' }]);
     nowMs += 1;
-    assert.equal((await ask(mia)).kind, 'waits', 'a later mail invites anew');
+    assert.equal((await ask(mia)).kind, 'deferred', 'a later mail invites anew');
     await publishedNotices();
   });
 
@@ -187,7 +189,7 @@ describe('an external user who is to choose a password', () => {
     const request = { spoolId: 'gateway-1.1.INVITING', sender: alice, recipient: 'ida@client.example' };
     const retry = () => createMailboxHandler(ports)({ ...request, reset: false });
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
-    assert.equal((await retry()).kind, 'waits');
+    assert.equal((await retry()).kind, 'deferred');
     await setPolicy({});
     const first = await retry();
     const second = await retry();
@@ -201,7 +203,7 @@ describe('an external user who is to choose a password', () => {
     await createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.INVITES' });
     const byCode = () =>
       createMailboxHandler(ports)({ ...request, spoolId: 'gateway-1.1.CODE', signIn: ['email'] });
-    assert.equal((await byCode()).kind, 'waits');
+    assert.equal((await byCode()).kind, 'deferred');
     await setPolicy({});
     const answer = await byCode();
     assert.ok(answer.kind === 'ready' && answer.isNew && answer.isCodeOnly);
@@ -213,7 +215,7 @@ describe('the messenger', () => {
     await setPolicy({ delivery: 'messenger', messengerUrl: 'https://sms.example.org/orders' });
     messengerAnswers = false;
     const first = await ask('noah@client.example');
-    assert.ok(first.kind === 'waits' && first.why === 'messenger');
+    assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
     messengerAnswers = true;
     const next = await ask('noah@client.example');
     assert.ok(next.kind === 'ready' && next.sharedBy === null);
@@ -233,7 +235,7 @@ describe('while the log is read-only', () => {
     const unknown = await ask('new@client.example');
     cutOff = false;
     assert.equal(known.kind, 'ready');
-    assert.ok(unknown.kind === 'waits' && unknown.why === 'quorum');
+    assert.ok(unknown.kind === 'deferred' && unknown.reason === 'quorum');
     assert.equal((await ask('new@client.example')).kind, 'ready');
   });
 });

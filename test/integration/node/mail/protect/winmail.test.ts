@@ -208,7 +208,7 @@ describe('winmail.dat in an incoming message', () => {
     const copy = { untouched: false, protection: { sign: 'smime', encrypt: null } } as unknown as Copy;
     const again = unpackCopy(version, {
       copy,
-      outside: true,
+      isIncoming: true,
       allRecipientsInternal: true,
       setting: 'always',
     });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { recentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { readRecentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import {
@@ -236,7 +236,9 @@ describe('connection limits', () => {
     await smtp.expectClosed();
     await until(
       () =>
-        recentRejections(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
+        readRecentRejections(gateway.layout.trace).some(({ rule }) =>
+          rule?.includes('peers of this listener'),
+        ),
       WAIT_MS,
       () => 'the operator is not told why',
     );

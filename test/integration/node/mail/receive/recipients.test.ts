@@ -250,7 +250,7 @@ describe("a mail server's reply", () => {
       '553 x',
       '550 5.2.1 x',
     ])
-      assert.equal(classifyProbeReply(reply), 'refused', reply);
+      assert.equal(classifyProbeReply(reply), 'rejected', reply);
     for (const reply of [
       '451 4.7.1 Greylisted',
       '550 5.7.133 x',
@@ -264,6 +264,6 @@ describe("a mail server's reply", () => {
       '553 5.1.7 x',
     ])
       assert.equal(classifyProbeReply(reply), 'unsure', reply);
-    assert.equal(classifyProbeReply('251 will forward'), 'taken');
+    assert.equal(classifyProbeReply('251 will forward'), 'accepted');
   });
 });

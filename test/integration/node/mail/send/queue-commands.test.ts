@@ -49,7 +49,7 @@ const queueSome = (count: number): Promise<string[]> =>
   Promise.all(Array.from({ length: count }, (_, n) => send.queue({ recipients: [`r${n}@slow.example`] })));
 
 const listed = (count: number): Promise<void> =>
-  soon(() => listQueue(send.layout).described.length === count, `${count} messages are listed`);
+  soon(() => listQueue(send.layout).journaled.length === count, `${count} messages are listed`);
 
 const run = (command: QueueCommand) => runQueueCommand(send.layout, command, send.clock.nowMs);
 const forDomain = (act: 'hold' | 'release' | 'delete' | 'return') =>
@@ -61,8 +61,8 @@ describe('messages that wait at a silent server', () => {
     await startSilent();
     const ids = await queueSome(3);
     await listed(3);
-    const { described, deferred, fresh } = listQueue(send.layout);
-    assert.deepEqual(described.map(({ recipients }) => recipients[0]?.address).sort(), [
+    const { journaled, deferred, fresh } = listQueue(send.layout);
+    assert.deepEqual(journaled.map(({ recipients }) => recipients[0]?.address).sort(), [
       'r0@slow.example',
       'r1@slow.example',
       'r2@slow.example',
@@ -75,7 +75,7 @@ describe('messages that wait at a silent server', () => {
     await queueSome(7);
     await listed(7);
     assert.deepEqual(await forDomain('delete'), { done: 7 });
-    assert.deepEqual(listQueue(send.layout).described, []);
+    assert.deepEqual(listQueue(send.layout).journaled, []);
     await send.stop();
     open();
     await send.start();
@@ -127,7 +127,7 @@ describe('messages that wait at a silent server', () => {
     await run({ command: 'release', queueId, by: 'cluster' });
     assert.deepEqual(onHold(), ['a@slow.example', queueId]);
     await run({ command: 'release', queueId, ...BY });
-    assert.equal(listQueue(send.layout).described[0]?.held, false);
+    assert.equal(listQueue(send.layout).journaled[0]?.held, false);
   });
 
   it("keep an operator's hold that interrupts an attempt when a drain ends", async () => {
@@ -136,7 +136,7 @@ describe('messages that wait at a silent server', () => {
     await listed(1);
     await run({ command: 'hold', queueId, ...BY });
     await run({ command: 'release', queueId, by: 'cluster' });
-    assert.equal(listQueue(send.layout).described[0]?.held, true);
+    assert.equal(listQueue(send.layout).journaled[0]?.held, true);
   });
 
   it('stay on hold for the other recipients when one domain is deleted', async () => {
@@ -145,7 +145,7 @@ describe('messages that wait at a silent server', () => {
     await listed(1);
     assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
     assert.deepEqual(await forDomain('delete'), { done: 1 });
-    const [state] = listQueue(send.layout).described;
+    const [state] = listQueue(send.layout).journaled;
     assert.deepEqual(
       [state?.held, state?.recipients.map((recipient) => recipient.state)],
       [true, ['failed', 'waiting']],
@@ -171,7 +171,7 @@ describe('a command during an SMTP transaction', () => {
   it('is reported as in progress, and applies when the attempt fails', async () => {
     const { queueId, reply } = await inTransaction();
     assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'in-progress': 1 });
-    assert.equal(listQueue(send.layout).described[0]?.cancellations?.[0]?.act, 'delete');
+    assert.equal(listQueue(send.layout).journaled[0]?.cancellations?.[0]?.act, 'delete');
     reply('451 4.3.0 later\r\n');
     await empty(send);
     await send.stop();

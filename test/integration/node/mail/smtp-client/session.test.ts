@@ -5,8 +5,13 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'node:test';
 import { parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { commandLimits, describeTls, openSession, type SmtpSession } from '#node/mail/smtp-client/session.ts';
-import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
+import {
+  createCommandTimeouts,
+  describeTls,
+  openSession,
+  type SmtpSession,
+} from '#node/mail/smtp-client/session.ts';
+import { type TransactionResult, transact } from '#node/mail/smtp-client/transaction.ts';
 import {
   EXCHANGE,
   EXIM,
@@ -17,7 +22,7 @@ import {
 } from '#test/support/node/mail/send/next-hop.ts';
 import { testCa } from '#test/support/node/mail/send/test-ca.ts';
 
-const limits = commandLimits(20_000);
+const timeouts = createCommandTimeouts(20_000);
 const CONTENT = Buffer.from('Subject: x\r\n\r\nx\r\n');
 let hop: NextHop;
 let session: SmtpSession;
@@ -36,11 +41,11 @@ async function connected(script: HopScript): Promise<void> {
     ownName: 'me.example',
     tls: 'never',
     tlsOptions: {},
-    limits,
+    timeouts,
   });
 }
 
-function sent(mail = '', recipients: readonly string[] = [], content = CONTENT): Promise<Delivered> {
+function sent(mail = '', recipients: readonly string[] = [], content = CONTENT): Promise<TransactionResult> {
   const transmission = {
     sender: 'a@x.example',
     addresses: ['b@y.example', 'c@y.example'],
@@ -49,19 +54,19 @@ function sent(mail = '', recipients: readonly string[] = [], content = CONTENT):
     sevenBit: false,
     isBinary: false,
   };
-  return transact(session, transmission, content, content.length, limits);
+  return transact(session, transmission, content, content.length, timeouts);
 }
 
-const formatResults = ({ results: answers }: Delivered): string[] =>
+const formatResults = ({ results: answers }: TransactionResult): string[] =>
   answers.map(({ outcome, text }) => `${outcome}: ${text}`);
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
   describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
     it('knows the advertised extensions', async () => {
       await connected({ ehlo });
-      assert.equal(session.offered('DSN'), ehlo.includes('DSN') ? '' : null);
-      assert.equal(session.offered('SIZE'), ehlo.includes('DSN') ? '1234' : null);
-      assert.equal(session.offered('AUTH'), ehlo.includes('DSN') ? null : 'LOGIN');
+      assert.equal(session.getExtension('DSN'), ehlo.includes('DSN') ? '' : null);
+      assert.equal(session.getExtension('SIZE'), ehlo.includes('DSN') ? '1234' : null);
+      assert.equal(session.getExtension('AUTH'), ehlo.includes('DSN') ? null : 'LOGIN');
     });
 
     it("adds each recipient's parameters, for one message only", async () => {
@@ -199,7 +204,7 @@ describe('a server on port 465', () => {
         ownName: 'me.example',
         tls,
         tlsOptions: { ca: ca.pem },
-        limits,
+        timeouts,
       });
       assert.match(describeTls(session) ?? '', /^TLSv1/);
       assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
@@ -213,7 +218,7 @@ describe('a server that does not support EHLO', () => {
   it('is greeted with HELO, and gets its message without pipelining', async () => {
     for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
       await connected({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
-      assert.equal(session.offered('PIPELINING'), null);
+      assert.equal(session.getExtension('PIPELINING'), null);
       assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.deepEqual(hop.lines.slice(0, 3), [
         'EHLO me.example',

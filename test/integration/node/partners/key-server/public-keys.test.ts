@@ -31,7 +31,7 @@ before(async () => {
 });
 after(() => users?.gateway.stop());
 
-const get = (address: string) => users.keys.ofAddress({ address });
+const get = (address: string) => users.keys.findByAddress({ address });
 const now = () => meta({ atMs: nowMs });
 
 describe('published keys', () => {
@@ -48,15 +48,18 @@ describe('published keys', () => {
 
   it('are found by the name in a Web Key Directory, and by each fingerprint and key id', async () => {
     const alice = (await get(ALICE))?.openPgp ?? assert.fail();
-    const named = await users.keys.ofWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
+    const named = await users.keys.findByWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
     assert.deepEqual(named?.openPgp, alice);
-    assert.equal(await users.keys.ofWebKeyName({ domain: 'other.example', name: wkdName('alice') }), null);
+    assert.equal(
+      await users.keys.findByWebKeyName({ domain: 'other.example', name: wkdName('alice') }),
+      null,
+    );
     assert.equal(alice.fingerprints.length, 2);
     for (const id of alice.fingerprints.flatMap((whole) => [whole, whole.slice(-16)]))
-      assert.deepEqual(await users.keys.ofKey({ id }), alice);
+      assert.deepEqual(await users.keys.findByKeyId({ id }), alice);
     const other = `0${alice.fingerprints[0]?.slice(1)}`;
     assert.equal(
-      await users.keys.ofKey({ id: other === alice.fingerprints[0] ? `1${other.slice(1)}` : other }),
+      await users.keys.findByKeyId({ id: other === alice.fingerprints[0] ? `1${other.slice(1)}` : other }),
       null,
     );
   });
@@ -131,7 +134,7 @@ describe('published keys', () => {
       await execute(ledger, keyRecordDecider, keyStream(keyId), revoke, now());
       await users.update();
       assert.equal(
-        (await users.keys.ofKey({ id: fingerprint }))?.revoked,
+        (await users.keys.findByKeyId({ id: fingerprint }))?.revoked,
         keyId === 'told' ? true : undefined,
       );
     }
@@ -145,7 +148,7 @@ describe('published keys', () => {
       const command = { type: 'ChoosePublication', published, at: nowMs } as const;
       await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), command, now());
       await users.update();
-      const found = [await get(ALICE), await users.keys.ofKey({ id: fingerprints[0] ?? '' })];
+      const found = [await get(ALICE), await users.keys.findByKeyId({ id: fingerprints[0] ?? '' })];
       assert.deepEqual(found.map(Boolean), [published, published]);
       assert.equal(await users.keys.isPublished({ domain: 'example.org' }), published);
     }
@@ -166,6 +169,6 @@ describe('published keys', () => {
     const { fingerprints = [] } = (await get(ALICE))?.openPgp ?? {};
     await users.update();
     assert.deepEqual([await get(BERT), await get(ALICE)], [null, null]);
-    assert.equal(await users.keys.ofKey({ id: fingerprints[0] ?? '' }), null);
+    assert.equal(await users.keys.findByKeyId({ id: fingerprints[0] ?? '' }), null);
   });
 });

@@ -113,10 +113,10 @@ async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
   const upload = await openSealedFile(path, async (box) => openWithPrivateKey(portal.privateKey, box));
   try {
     const { octets } = upload;
-    const { beginsAt } = submission;
+    const { startOffset } = submission;
     const mail = joinOctets([
-      sliceOctets(octets, beginsAt, octets.sizeBytes),
-      sliceOctets(octets, 0, beginsAt),
+      sliceOctets(octets, startOffset, octets.sizeBytes),
+      sliceOctets(octets, 0, startOffset),
     ]);
     const parsed = parseMime(mail);
     if (parsed.kind !== 'continue') return assert.fail('no mail');

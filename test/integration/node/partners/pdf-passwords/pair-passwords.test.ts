@@ -7,7 +7,7 @@ import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import {
   ensurePassword,
-  type PairName,
+  type PairId,
   type PairPorts,
   readPair,
   setPassword,
@@ -28,17 +28,17 @@ after(async () => {
 });
 
 let pairs = 0;
-const newPair = (): PairName => {
+const newPair = (): PairId => {
   pairs += 1;
   return { sender: 'alice@example.org', recipient: `bob${pairs}@partner.example` };
 };
 
-async function made(pair: PairName, spoolId: string, ports: PairPorts = gateway.ports): Promise<number> {
+async function made(pair: PairId, spoolId: string, ports: PairPorts = gateway.ports): Promise<number> {
   const request = meta({ requestId: `pdf|${spoolId}`, actor: 'node/gw' });
   const result = await ensurePassword(ports, DEFAULT_PDF_POLICY, pair, spoolId, request);
   return result.kind === 'done' ? result.password.version : assert.fail(result.refusal);
 }
-const clear = (pair: PairName, version: number): Promise<string> =>
+const clear = (pair: PairId, version: number): Promise<string> =>
   pdfKeys.pdfPassword({ stream: pdfPairStream(pair.sender, pair.recipient), version });
 
 describe('the password of a new pair', () => {
@@ -174,14 +174,14 @@ describe('the keys process', () => {
 });
 
 describe('a login', () => {
-  const attempt = (pair: PairName, password: string, atMs = AT) =>
-    logIn(gateway.ports, pair, { password, writtenAt: 0 }, meta({ atMs, actor: 'portal' }));
+  const attempt = (pair: PairId, password: string, atMs = AT) =>
+    logIn(gateway.ports, pair, { password, messageSentAtMs: 0 }, meta({ atMs, actor: 'portal' }));
   it('is compared inside keys, tolerating how a password is passed on by telephone', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.login');
     const password = await clear(pair, 1);
     assert.deepEqual(await attempt(pair, password.toUpperCase().replaceAll('-', ' ')), {
-      kind: 'in',
+      kind: 'authenticated',
       password: 1,
     });
     assert.deepEqual(await attempt(pair, `${password}x`), { kind: 'wrong' });
@@ -195,7 +195,7 @@ describe('a login', () => {
     const right = await clear(pair, 1);
     const locked = await attempt(pair, right, AT + 4_000);
     assert.deepEqual(locked, { kind: 'locked', untilMs: AT + 5_000 });
-    assert.equal((await attempt(pair, right, AT + 5_000)).kind, 'in');
+    assert.equal((await attempt(pair, right, AT + 5_000)).kind, 'authenticated');
     assert.equal((await attempt(pair, 'wrong again', AT + 5_001)).kind, 'wrong', 'counted anew');
   });
 });

@@ -76,7 +76,7 @@ async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: nu
 }
 
 async function sizeOf(name: string): Promise<number | null> {
-  const row = await server.store.item(MAILBOX, name);
+  const row = await server.store.getItem(MAILBOX, name);
   return row && statSync(server.store.filePath(MAILBOX, row)).size;
 }
 
@@ -153,7 +153,7 @@ describe('a message for a mailbox', () => {
     }
     assert.deepEqual(unreadable, ['m.old']);
     assert.deepEqual(
-      (await server.store.items(MAILBOX)).map(({ name }) => name),
+      (await server.store.listItems(MAILBOX)).map(({ name }) => name),
       ['m.new'],
     );
   });
@@ -174,7 +174,7 @@ describe('a message for a mailbox', () => {
     for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^later/);
     const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
-    const row = (await server.store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    const row = (await server.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     assert.equal(readFileSync(server.store.filePath(MAILBOX, row), 'utf8'), 'sealed');
   });
 });

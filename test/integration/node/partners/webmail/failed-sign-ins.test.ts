@@ -20,12 +20,12 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 describe('failed sign-ins', () => {
   it('delay an account after five, by at most five minutes, from any network', () => {
     const failed = openFailedSignIns(path());
-    const waits = Array.from({ length: 6 }, (_, i) => failed.attempt('mia', `net${i}`, NOW + i));
+    const waits = Array.from({ length: 6 }, (_, i) => failed.beginAttempt('mia', `net${i}`, NOW + i));
     assert.deepEqual(waits.slice(0, 5), [0, 0, 0, 0, 0]);
     assert.ok((waits[5] ?? 0) > 0);
     let at = NOW + 10;
     for (let i = 0; i < 20; i++) {
-      const waitMs = failed.attempt('mia', 'net', at);
+      const waitMs = failed.beginAttempt('mia', 'net', at);
       assert.ok(waitMs <= 300_000);
       at += waitMs;
     }
@@ -35,32 +35,32 @@ describe('failed sign-ins', () => {
   it('delay a network that tries many accounts, even if it owns one of them', () => {
     const failed = openFailedSignIns(path());
     for (let i = 0; i < 20; i++) {
-      assert.equal(failed.attempt(`account${i}`, 'net', NOW + i), 0);
-      failed.attempt('own', 'other', NOW + i);
-      failed.succeeded('own', NOW + i);
+      assert.equal(failed.beginAttempt(`account${i}`, 'net', NOW + i), 0);
+      failed.beginAttempt('own', 'other', NOW + i);
+      failed.recordSuccess('own', NOW + i);
     }
-    assert.ok(failed.attempt('another', 'net', NOW + 30) > 0);
-    assert.equal(failed.attempt('another', 'elsewhere', NOW + 30), 0);
+    assert.ok(failed.beginAttempt('another', 'net', NOW + 30) > 0);
+    assert.equal(failed.beginAttempt('another', 'elsewhere', NOW + 30), 0);
     failed.close();
   });
 
   it('are remembered after a restart and shared with another server, until the right password is given', () => {
     const file = path();
     const counterA = openFailedSignIns(file);
-    for (let i = 0; i < 3; i++) counterA.attempt('mia', 'net', NOW + i);
+    for (let i = 0; i < 3; i++) counterA.beginAttempt('mia', 'net', NOW + i);
     counterA.close();
     const again = openFailedSignIns(file);
     const other = openFailedSignIns(path());
-    for (let i = 0; i < 2; i++) other.attempt('mia', 'net', NOW + 10 + i);
-    const first = again.since('');
+    for (let i = 0; i < 2; i++) other.beginAttempt('mia', 'net', NOW + 10 + i);
+    const first = again.listSince('');
     other.merge(first, NOW + 20);
-    other.merge(again.since('of another start 3'), NOW + 20);
-    assert.ok(other.attempt('mia', 'net', NOW + 20) > 0);
-    again.succeeded('mia', NOW + 30);
-    const { failures, right } = again.since(first.mark);
+    other.merge(again.listSince('of another start 3'), NOW + 20);
+    assert.ok(other.beginAttempt('mia', 'net', NOW + 20) > 0);
+    again.recordSuccess('mia', NOW + 30);
+    const { failures, right } = again.listSince(first.mark);
     assert.deepEqual({ failures, right }, { failures: [], right: { mia: NOW + 30 } }, 'only what is new');
     other.merge({ failures, right }, NOW + 31);
-    assert.equal(other.attempt('mia', 'net', NOW + 32), 0);
+    assert.equal(other.beginAttempt('mia', 'net', NOW + 32), 0);
     for (const store of [again, other]) store.close();
   });
 
@@ -73,9 +73,9 @@ describe('failed sign-ins', () => {
       shared: () => ({}),
     } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net', item: '' };
-    for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.begin(account), { kind: 'busy' });
+    for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.beginSession(account), { kind: 'busy' });
     sessions.stop();
-    assert.deepEqual(failed.since('').failures, []);
+    assert.deepEqual(failed.listSince('').failures, []);
     failed.close();
   });
 });

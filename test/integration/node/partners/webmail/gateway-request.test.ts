@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { defineHandler, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
 import { callGateway, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { settingsNamed, testCourier, testServer } from '#test/support/node/partners/webmail/link-stage.ts';
 
@@ -15,7 +15,7 @@ const WHO = { name: 'who', params: z.string(), result: z.object({ name: z.string
 it('relays requests and responses in encrypted form, and reports a failed or unknown request as null', async (t) => {
   const [server, gateway] = await Promise.all([testServer(), testCourier()]);
   const { privateKey, publicKey } = newBoxKey();
-  const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(boxPrivateKey(privateKey), box) };
+  const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(importBoxPrivateKey(privateKey), box) };
   const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
     defineHandler(SHOUT, async (text) => text.toUpperCase()),
   ]);
@@ -43,7 +43,7 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
 async function serverForGateways(t: TestContext) {
   const server = await testServer();
   const { privateKey, publicKey } = newBoxKey();
-  const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(boxPrivateKey(privateKey), box) };
+  const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(importBoxPrivateKey(privateKey), box) };
   const route = await server.wayAs('dmz');
   const parent = server.requests;
   const call = async (unknownTo = '') =>

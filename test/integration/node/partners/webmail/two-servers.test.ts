@@ -36,12 +36,12 @@ const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
 
 /** The complete state of the mailbox, with rows by name. */
 async function stand(store: MailboxStore): Promise<object> {
-  const items = await store.items(MAILBOX);
+  const items = await store.listItems(MAILBOX);
   const texts = items.map((row) => [
     row.name,
     { row, text: readFileSync(store.filePath(MAILBOX, row), 'utf8') },
   ]);
-  return { mailbox: await store.mailbox(MAILBOX), items: Object.fromEntries(texts) };
+  return { mailbox: await store.getMailbox(MAILBOX), items: Object.fromEntries(texts) };
 }
 
 async function areSame(): Promise<boolean> {
@@ -60,22 +60,22 @@ describe('two webmail servers', () => {
     await second.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
     await second.store.putItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
     await second.store.setChosenPassword(MAILBOX, chosenLock, 50);
-    const read = (await first.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    const read = (await first.store.getItem(MAILBOX, 'm.both')) ?? assert.fail();
     await first.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
     await second.store.mergeItem(MAILBOX, { ...read, readAtMs: 10, answeredAtMs: 30 });
-    const removed = (await second.store.item(MAILBOX, 'm.removed')) ?? assert.fail();
+    const removed = (await second.store.getItem(MAILBOX, 'm.removed')) ?? assert.fail();
     await second.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
     await followBoth();
     await soon(areSame);
-    assert.deepEqual((await first.store.items(MAILBOX)).map(({ name }) => name).sort(), [
+    assert.deepEqual((await first.store.listItems(MAILBOX)).map(({ name }) => name).sort(), [
       'd.text',
       'm.both',
       'm.one',
       's.sent',
     ]);
-    const { readAtMs, answeredAtMs } = (await first.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    const { readAtMs, answeredAtMs } = (await first.store.getItem(MAILBOX, 'm.both')) ?? assert.fail();
     assert.deepEqual([readAtMs, answeredAtMs], [10, 30]);
-    assert.deepEqual((await first.store.mailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
+    assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
   });
 
   it('are reported in sync only while each has everything', async () => {
@@ -102,9 +102,9 @@ describe('two webmail servers', () => {
     assert.ok(first.store.lastChangeNumber > (before[0] ?? 0));
     const after = [first.store.lastChangeNumber, second.store.lastChangeNumber];
     await second.store.putMailbox(mailboxRecord('b'.repeat(32)));
-    await soon(async () => (await first.store.mailbox('b'.repeat(32))) !== null);
+    await soon(async () => (await first.store.getMailbox('b'.repeat(32))) !== null);
     assert.equal(
-      (await first.store.changes(after[0] ?? 0, 10)).length,
+      (await first.store.listChanges(after[0] ?? 0, 10)).length,
       1,
       'what came from here does not come back',
     );
@@ -123,21 +123,21 @@ describe('two webmail servers', () => {
     first = await testServer();
     gateway.follow(await first.wayAs('new'), await second.wayAs('two'));
     await soon(areSame);
-    assert.equal((await first.store.items(MAILBOX)).length, 30);
-    assert.deepEqual((await first.store.mailbox(MAILBOX))?.chosen?.lock, chosenLock);
+    assert.equal((await first.store.listItems(MAILBOX)).length, 30);
+    assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen?.lock, chosenLock);
     await soon(() => gateway.state().servers.every(({ problem }) => problem === null));
   });
 
   it('count failed sign-ins together, and have the same messages even if one does not accept the counts', async () => {
     const { merge } = second.failed;
     second.failed.merge = () => assert.fail('not taken');
-    first.failed.attempt('mia', 'net', Date.now());
+    first.failed.beginAttempt('mia', 'net', Date.now());
     await first.store.putMailbox(mailboxRecord());
     await followBoth();
     await soon(areSame);
     second.failed.merge = merge;
     await first.store.putMailbox(mailboxRecord('b'.repeat(32)));
-    await soon(() => second.failed.since('').failures.some(([, account]) => account === 'mia'));
+    await soon(() => second.failed.listSince('').failures.some(([, account]) => account === 'mia'));
   });
 
   it("restore files that the other's disk has lost", async () => {
@@ -145,7 +145,7 @@ describe('two webmail servers', () => {
       await store.putMailbox(mailboxRecord());
       await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     }
-    const row = (await first.store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    const row = (await first.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     rmSync(first.store.filePath(MAILBOX, row));
     first.lost.push({ mailbox: MAILBOX, row });
     await followBoth();

@@ -18,7 +18,7 @@ import {
   requestFromIssuer,
 } from '#node/pki/ca/external-enrolment.ts';
 import { loadRecordedCertificate } from '#node/pki/ca/external-revocation.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -90,7 +90,7 @@ after(async () => {
 
 function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
-    exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
+    exchange: (request) => guardedExchange(request, parseAllowedRanges(['127.0.0.1'])),
   };
   return {
     ...gateway.ports,
@@ -103,7 +103,7 @@ function ports(): IssuerPorts {
 }
 
 function ask(address: string, by = issuer): Promise<EnrolmentResult> {
-  const user = { address, name: '', keepsRefusedKey: true };
+  const user = { address, name: '', reuseRejectedKey: true };
   return requestFromIssuer(ports(), SETTINGS, by, user, meta({ atMs: nowMs }));
 }
 

@@ -16,7 +16,7 @@ import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
 import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -51,11 +51,11 @@ const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 /** As each signed message requests it; she signs with the one that is recorded. */
 async function certificateAt(atMs: number): Promise<X509Certificate> {
-  const done = await ca().enrol({ address: alice, name: 'Alice', atFirstNeed: true }, meta({ atMs }));
+  const done = await ca().enrol({ address: alice, name: 'Alice', isOnDemand: true }, meta({ atMs }));
   assert.equal(done.kind, 'done');
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   const { sha256 } = models.certificates.get(
-    currentSmimeKeys(models, alice, atMs, 0)!.signature.certificate,
+    selectCurrentSmimeKeys(models, alice, atMs, 0)!.signature.certificate,
   )!.facts;
   assert.equal(done.kind === 'done' && done.smime.signature.certificate, sha256);
   return readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
@@ -131,7 +131,7 @@ describe('the life cycle of a certificate', () => {
     const atMs = second.notBeforeMs + 200 * DAY;
     const old = await certificateAt(atMs);
     const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
-    await ca().createIssuing('people', meta({ atMs }));
+    await ca().createIssuingCa('people', meta({ atMs }));
     assert.equal((await certificateAt(atMs)).sha256, old.sha256);
     await ca().revoke(issuer.facts.sha256, 'cACompromise', meta({ atMs }));
     const next = await certificateAt(atMs);

@@ -20,7 +20,7 @@ import {
   requestFromIssuer,
 } from '#node/pki/ca/external-enrolment.ts';
 import { enrolDueUsers } from '#node/pki/ca/external-enrolment-job.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -65,7 +65,7 @@ after(async () => {
 
 function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
-    exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
+    exchange: (request) => guardedExchange(request, parseAllowedRanges(['127.0.0.1'])),
   };
   return {
     ...gateway.ports,
@@ -79,13 +79,13 @@ function ports(): IssuerPorts {
 function ask(
   address: string,
   by: ExternalIssuer = issuer,
-  keepsRefusedKey = false,
+  reuseRejectedKey = false,
 ): Promise<EnrolmentResult> {
   return requestFromIssuer(
     ports(),
     SETTINGS,
     by,
-    { address, name: '', keepsRefusedKey },
+    { address, name: '', reuseRejectedKey },
     meta({ atMs: nowMs }),
   );
 }

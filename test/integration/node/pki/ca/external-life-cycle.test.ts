@@ -26,15 +26,15 @@ import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { createCertificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
 import { enrolDueUsers } from '#node/pki/ca/external-enrolment-job.ts';
 import { needsOrder } from '#node/pki/ca/external-orders.ts';
-import { listDueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
+import { listDueRevocations, revokeDueCertificates } from '#node/pki/ca/external-revocation.ts';
 import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
-import { requestForUser } from '#node/pki/ca/user-csr.ts';
+import { requestUserCertificate } from '#node/pki/ca/user-csr.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { DIGICERT, digicertError, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
 import { type EnrollingGateway, enrollingGateway } from '#test/support/node/pki/ca/enrolling-gateway.ts';
@@ -96,7 +96,8 @@ const orders = () => server.orders.slice(firstOrder);
 const states = (): string[] => orders().map(({ address, state }) => `${nameOf(address)} ${state}`);
 const alerts = async (): Promise<string[]> =>
   (await issuerAlerts(ports.models)(ports.nowMs())).map(({ code }) => code);
-const signingKey = (name: string) => currentSmimeKeys(ports.models, at(name), ports.nowMs(), 0)!.signature;
+const signingKey = (name: string) =>
+  selectCurrentSmimeKeys(ports.models, at(name), ports.nowMs(), 0)!.signature;
 const signing = (name: string) => ports.models.certificates.get(signingKey(name).certificate)!;
 
 async function run<C, E extends { type: string }, S>(
@@ -127,10 +128,7 @@ const retire = (name: string, to: string | null = null) =>
 async function send(...names: string[]): Promise<void> {
   const authority = createCertificateAuthority(ports, settings);
   for (const name of names)
-    await authority.enrol(
-      { address: at(name), name: '', atFirstNeed: true },
-      { ...now(), actor: 'node/one' },
-    );
+    await authority.enrol({ address: at(name), name: '', isOnDemand: true }, { ...now(), actor: 'node/one' });
   await ports.waitForModels();
 }
 
@@ -140,7 +138,7 @@ const request = (name: string, through = ports) =>
     through,
     settings,
     issuer,
-    { address: at(name), name: '', keepsRefusedKey: false },
+    { address: at(name), name: '', reuseRejectedKey: false },
     now(),
   );
 
@@ -157,7 +155,7 @@ async function round(afterMs = 0): Promise<string[]> {
   aheadMs += afterMs;
   const { length } = server.orders;
   const options = jobOptions();
-  await revokeDue(options, RUNNING);
+  await revokeDueCertificates(options, RUNNING);
   await ports.waitForModels();
   await enrolDueUsers(options, RUNNING);
   return server.orders.slice(length).map(({ address }) => nameOf(address));
@@ -208,7 +206,7 @@ describe('orders', () => {
       body.includes(at('a')) ? digicertError(400, 'invalid_value', 'no') : null;
     assert.deepEqual(await round(), ['b', 'c']);
     assert.deepEqual(await alerts(), ['ca-order-limit', 'ca-orders-failed']);
-    const subject = { address: at('d'), name: '', keepsRefusedKey: false };
+    const subject = { address: at('d'), name: '', reuseRejectedKey: false };
     const result = await requestFromIssuer(ports, settings, connection, subject, now());
     assert.deepEqual(result, { kind: 'not-possible', refusal: 'order-limit' });
     assert.equal(ports.models.externalIssuing.getOrderCounts(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
@@ -325,7 +323,7 @@ describe('an EST connection without options', () => {
   it('does not wait for an imported certificate to expire', async () => {
     aheadMs = -HOUR_MS;
     await send('ann');
-    const csr = await requestForUser(ports, settings, { address: at('ann'), name: '' }, now());
+    const csr = await requestUserCertificate(ports, settings, { address: at('ann'), name: '' }, now());
     assert.ok(csr.kind === 'done');
     const order = server.order(csrToPem(csr.request), {});
     const by = ['-CA', 'issuing.pem', '-CAkey', 'issuing.key', '-extfile', 'extensions', '-days', '365'];
@@ -449,7 +447,7 @@ describe('revocation at the CA', () => {
     await change('ann', { type: 'RemovePerson' });
     await run(externalRequestDecider, externalRequestStream(at('ann')), { type: 'EraseExternalRequest' });
     await run(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
-    assert.equal(ports.models.externalIssuing.ordered()[0]?.address, '@one.example.org');
+    assert.equal(ports.models.externalIssuing.listOrderedCertificates()[0]?.address, '@one.example.org');
     await round();
     assert.deepEqual(states(), ['ann revoked']);
   });
@@ -497,7 +495,7 @@ describe('a bulk reissue', () => {
       wait: async () => {},
       ledger: ledger as Parameters<typeof createReissueStep>[0]['ledger'],
       certificateAuthority: createCertificateAuthority(ports, settings),
-      feed: { reached: ports.waitForModels },
+      feed: { waitForPosition: ports.waitForModels },
       external: { ports, settings },
     });
     for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'it does not end');

@@ -48,7 +48,7 @@ after(() => gateway?.stop());
 describe('an issuing CA under a root that used to issue directly', () => {
   it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
     assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'internal');
-    assert.deepEqual(await ca().createIssuing('people', now()), ['people-1', 'servers-1']);
+    assert.deepEqual(await ca().createIssuingCa('people', now()), ['people-1', 'servers-1']);
     const between = (await findIssuingCa(gateway.ports, 'people'))!;
     const leaf = await certificateFor('new@example.org');
     assert.equal(leaf.issuer.key, between.certificate.subject.key);
@@ -71,7 +71,7 @@ describe('an issuing CA under a root that used to issue directly', () => {
   });
 
   it('is created once if two gateways do it at the same time', async () => {
-    const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuing('people', now())));
+    const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuingCa('people', now())));
     assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     const refused = tries.find((result) => result.status === 'rejected');
     assert.equal(refused?.reason.code, 'version-conflict');

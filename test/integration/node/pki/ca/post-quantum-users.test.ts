@@ -14,7 +14,7 @@ import {
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { findIssuingCa } from '#node/pki/ca/own-ca.ts';
 import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -86,7 +86,7 @@ describe('post-quantum certificates', () => {
     assert.equal(await renew(2), 0);
     const { postQuantum: _, ...others } = smimeOf(alice);
     assert.deepEqual({ ...others, notAfter: 0 }, { signature, encryption, notAfter: 0 });
-    assert.deepEqual(currentSmimeKeys(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
+    assert.deepEqual(selectCurrentSmimeKeys(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
   });
 
   it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {
@@ -106,7 +106,7 @@ describe('post-quantum certificates', () => {
     const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
     assert.equal(done.kind, 'done');
     const { state } = (await findIssuingCa(gateway.ports, 'people'))!;
-    assert.equal(state.revoked?.line.serial, certificateOf(certificate).serial);
+    assert.equal(state.revoked?.entry.serial, certificateOf(certificate).serial);
     await catchUp();
     assert.equal(await renew(712), 1);
     await catchUp();

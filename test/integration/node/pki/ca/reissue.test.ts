@@ -56,7 +56,7 @@ function freshStep() {
       },
       settings: SETTINGS,
     },
-    feed: { reached: catchUp },
+    feed: { waitForPosition: catchUp },
     node: 'gateway-1',
     nowMs: () => nowMs,
     wait: async () => {},
@@ -96,14 +96,14 @@ after(() => gateway?.stop());
 describe('reissued certificates', () => {
   it('pause after the first stage, continue on another gateway, and end with a report', async () => {
     nowMs = AT + HOUR;
-    assert.deepEqual(await ca().createIssuing('people', meta({ atMs: nowMs })), ['people-2']);
+    assert.deepEqual(await ca().createIssuingCa('people', meta({ atMs: nowMs })), ['people-2']);
     await begin({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
     const step = freshStep();
     while (await step());
     assert.equal((await state()).status, 'paused');
     await catchUp();
     const renewed = () =>
-      [...models.users.people()].filter(({ smime }) => {
+      [...models.users.listEnrolledUsers()].filter(({ smime }) => {
         return models.certificates.get(smime!.signature.certificate)?.authorityId === 'people-2';
       });
     assert.equal(renewed().length, 3);

@@ -70,10 +70,10 @@ describe("the root's private key", () => {
   });
 
   it('is loaded for an hour, creates a CA and revokes one', async () => {
-    await assert.rejects(ca().createIssuing('people', meta()), { code: 'no-such-key' });
+    await assert.rejects(ca().createIssuingCa('people', meta()), { code: 'no-such-key' });
     const lent = await ca().rootKey.lend({ p12: saved, password }, meta());
     assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });
-    assert.deepEqual(await ca().createIssuing('people', meta()), ['people-2']);
+    assert.deepEqual(await ca().createIssuingCa('people', meta()), ['people-2']);
     const old = (await readCa(gateway.ports, 'people-1'))!;
     assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
     const { certificate, state } = await root();

@@ -215,8 +215,10 @@ describe('NDES', () => {
     const { settings } = soft.makeToken('gateway-1');
     const pool = createSessionPool(settings, 1);
     const limits = { timeoutMs: 20_000, sessionsMax: 1, log: createProcessLog('test') };
-    const refused = createRejectedPinStore(join(soft.folder, 'refused'));
-    const withHsm = await enrollingGateway(createHsmToken(pool, { pin: settings.pin, refused, ...limits }));
+    const rejectedPins = createRejectedPinStore(join(soft.folder, 'refused'));
+    const withHsm = await enrollingGateway(
+      createHsmToken(pool, { pin: settings.pin, rejectedPins, ...limits }),
+    );
     t.after(async () => {
       await withHsm.stop();
       await pool.stop();
@@ -238,7 +240,7 @@ describe('NDES', () => {
 
   it('gets an RSA key even if users have elliptic-curve keys', async () => {
     const settings = { ...SETTINGS, userKey: { type: 'ec', curve: 'P-256' } } as const;
-    const user = { address: 'lou@example.org', name: '', keepsRefusedKey: false };
+    const user = { address: 'lou@example.org', name: '', reuseRejectedKey: false };
     const result = await requestFromIssuer(
       gateway.ports,
       settings,

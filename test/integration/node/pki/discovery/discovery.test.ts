@@ -48,7 +48,7 @@ let firstDocument = '';
 
 const outside = { txt: [] as string[] | null, status: 200, document: '', requests: [] as string[] };
 const fetch = {
-  async askDns({ name }) {
+  async lookUpDns({ name }) {
     outside.requests.push(name);
     if (outside.txt === null) return { kind: 'failed', detail: 'the resolver says SERVFAIL' };
     return { kind: 'ok', validated: false, records: outside.txt.map((text) => Buffer.from(text)) };

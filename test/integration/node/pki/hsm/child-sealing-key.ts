@@ -15,9 +15,9 @@ const pool = createSessionPool(settings, 1);
 const limits = { timeoutMs: 60_000, sessionsMax: 1, log: pino({ level: 'silent' }) };
 const token = createHsmToken(pool, {
   pin: settings.pin,
-  refused: createRejectedPinStore(scratch),
+  rejectedPins: createRejectedPinStore(scratch),
   ...limits,
 });
-await token.makeSealingKey({ id: 'cluster' });
+await token.generateSealingKey({ id: 'cluster' });
 writeSync(1, 'made');
 await pool.stop();

@@ -35,7 +35,7 @@ function open(made: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): 
   pools.push(pool);
   return createHsmToken(pool, {
     pin: made.settings.pin,
-    refused: createRejectedPinStore(join(soft.folder, `${made.label}.refused`)),
+    rejectedPins: createRejectedPinStore(join(soft.folder, `${made.label}.refused`)),
     timeoutMs,
     sessionsMax: SESSIONS,
     log: createProcessLog('test'),
@@ -130,7 +130,7 @@ describe('a faulty token', () => {
     await sign();
     faulty.be(`slow ${1.5 * TIMEOUT_MS}`);
     const slow = assert.rejects(sign(), refuses('slow'));
-    await token.makeSealingKey({ id: 'others' });
+    await token.generateSealingKey({ id: 'others' });
     await token.seal({ id: 'others', name: '', secret: randomBytes(8) });
     await slow;
     faulty.be();
@@ -261,7 +261,7 @@ describe('a faulty token', () => {
     for (const [at, spki] of keys.slice(1).entries()) {
       const key = createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
       const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(32));
-      await token.takeSealingKey({ id: `taken-${at}`, wrapped });
+      await token.importSealingKey({ id: `taken-${at}`, wrapped });
     }
     tool.p11.C_CloseSession(tool.handle);
   });

@@ -121,7 +121,7 @@ describe('the hsm process', () => {
     const second = createHsmClient(gatewayB.layout, 60_000);
     const admin = createHsmConsoleClient(gatewayB.layout);
     try {
-      await first.makeSealingKey({ id: 'cluster' });
+      await first.generateSealingKey({ id: 'cluster' });
       const sealed = await first.seal({ id: 'cluster', name: 'a', secret: Buffer.from('a secret') });
 
       await assert.rejects(second.wrappingKey({}), {
@@ -147,20 +147,20 @@ describe('the hsm process', () => {
       assert.equal(check.match(/ works /g)?.length, 10, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
-      const forKey = await second.wrappingKey({});
-      await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
+      const recipientKey = await second.wrappingKey({});
+      await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
       const user = gatewayA.made.pin; // Not the security officer's PIN.
       assert.throws(
-        () => trustKey(gatewayA.made.settings, user, forKey),
+        () => trustKey(gatewayA.made.settings, user, recipientKey),
         /rejected the security officer PIN/,
       );
-      const key = Buffer.from(forKey).toString('base64');
+      const key = Buffer.from(recipientKey).toString('base64');
       const trusted = await gatewayA.command(['trust', key], `${gatewayA.made.soPin}\n`);
       assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
 
-      const wrapped = await first.wrapSealingKey({ id: 'cluster', forKey });
-      await assert.rejects(first.takeSealingKey({ id: 'mine', wrapped }), { code: 'malformed' });
-      await second.takeSealingKey({ id: 'cluster', wrapped });
+      const wrapped = await first.wrapSealingKey({ id: 'cluster', recipientKey });
+      await assert.rejects(first.importSealingKey({ id: 'mine', wrapped }), { code: 'malformed' });
+      await second.importSealingKey({ id: 'cluster', wrapped });
       const opened = await second.open({ id: 'cluster', name: 'a', sealed });
       assert.equal(Buffer.from(opened).toString(), 'a secret');
 
@@ -172,12 +172,12 @@ describe('the hsm process', () => {
         /rejected the security officer PIN/,
       );
       assert.equal(distrustKey(gatewayA.made.settings, gatewayA.made.soPin, keyFingerprint(sealed)), false);
-      assert.equal(await first.isTrusted({ publicKey: forKey }), true);
+      assert.equal(await first.isTrusted({ publicKey: recipientKey }), true);
       assert.match(
         await gatewayA.command(['distrust', sha256], `${gatewayA.made.soPin}\n`),
         /no longer trusts/,
       );
-      await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
+      await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
       assert.match(await expectSuccess(cli('--config', gatewayA.config)('hsm', 'trusted')), /trusts no key/);
     } finally {
       admin.close();

@@ -36,7 +36,7 @@ before(() => {
   pool = createSessionPool(settings, SESSIONS);
   token = createHsmToken(pool, {
     pin: settings.pin,
-    refused: createRejectedPinStore(join(soft.folder, 'refused')),
+    rejectedPins: createRejectedPinStore(join(soft.folder, 'refused')),
     timeoutMs: 20_000,
     sessionsMax: SESSIONS,
     log: createProcessLog('test'),
@@ -70,8 +70,8 @@ describe('a token', () => {
   });
 
   it('seals under a name, and unseals under no other', async () => {
-    await token.makeSealingKey({ id: 'cluster/1' });
-    await token.makeSealingKey({ id: 'cluster/1' });
+    await token.generateSealingKey({ id: 'cluster/1' });
+    await token.generateSealingKey({ id: 'cluster/1' });
     assert.deepEqual(await token.sealingKeys({}), ['cluster/1']);
     const secret = randomBytes(3000);
     const sealed = await token.seal({ id: 'cluster/1', name: 'a', secret });
@@ -85,7 +85,7 @@ describe('a token', () => {
 
   it('that releases a sealing key to anyone with the PIN is detected', async () => {
     assert.equal(
-      await token.makeSealingKey({ id: 'guarded' }).then(() => token.guard({ id: 'guarded' })),
+      await token.generateSealingKey({ id: 'guarded' }).then(() => token.guard({ id: 'guarded' })),
       null,
     );
     const session = openSession(loadModule(soft.module), { module: soft.module, token: 'gateway-1' });

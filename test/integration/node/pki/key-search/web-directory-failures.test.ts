@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { queryWkd } from '#node/pki/key-search/sources.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 import { freePort } from '#test/support/free-port.ts';
@@ -21,7 +21,7 @@ import { privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
 const request =
   'req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -';
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' }).toString();
-const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
+const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isHostNotFound: true };
 const closedPort = await freePort();
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-wkd-'));
 const inspector = privateCa(folder);
@@ -55,7 +55,10 @@ async function resultAt(site: Site): Promise<string> {
   const exchange = async (wanted: ExchangeRequest): Promise<ExchangeResult> => {
     if (wanted.url.startsWith('https://openpgpkey')) return subdomain;
     const url = wanted.url.replace('example.org', `${host}:${port}`);
-    return guardedExchange({ ...wanted, url, trust: pem, ...site.request }, allowedRanges(['127.0.0.0/8']));
+    return guardedExchange(
+      { ...wanted, url, trust: pem, ...site.request },
+      parseAllowedRanges(['127.0.0.0/8']),
+    );
   };
   const answer = await queryWkd({
     fetch: { exchange } as FetchPort,

@@ -15,7 +15,7 @@ import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
   keyEventRef,
   type MemoryLedger,
@@ -67,8 +67,8 @@ describe('a gateway that has joined', () => {
     const { layout, ledger: own, remove } = secondGateway();
     // It generates its node key on the first attempt, and the joining gateway sends the public half.
     await runKeys(layout, own, log).catch(() => {});
-    const nodeKey = rawPublicKey(loadNodeKey(layout.keys));
-    await first.keys.giveClusterKey({ node: SECOND, nodeKey });
+    const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
+    await first.keys.distributeClusterKey({ node: SECOND, nodeKey });
     const running = await runKeys(layout, own, log);
     const keys = createKeysClient(layout);
     const signature = await keys.sign({ keyId: 'k1', scheme: ed25519, tbs });

@@ -28,11 +28,11 @@ export function gatewayTokens<Label extends string>(
     const { settings, soPin } = soft.makeToken(label);
     const pool = createSessionPool(settings, SESSIONS);
     pools.push(pool);
-    const refused = createRejectedPinStore(join(soft.folder, `${label}.refused`));
+    const rejectedPins = createRejectedPinStore(join(soft.folder, `${label}.refused`));
     const log = pino({ level: 'silent' });
     const hsm = createHsmToken(pool, {
       pin: settings.pin,
-      refused,
+      rejectedPins,
       timeoutMs: 20_000,
       sessionsMax: SESSIONS,
       log,

@@ -141,7 +141,7 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       lengthBytes: 32,
     } as const;
     const use = (residence: HsmKeyUris) =>
-      resident.use(createHsmKeyRef('resident', made.publicKey, residence), operation);
+      resident.perform(createHsmKeyRef('resident', made.publicKey, residence), operation);
     assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
     await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
   });
@@ -169,7 +169,9 @@ describe('a cluster gateway that cannot reach the key', () => {
     client = createPeerClient({ tls: () => own, resolveAddress: () => `127.0.0.1:${server.port}` });
     there.joinCluster();
     const others = await startIpcServer(there.layout.peerRequestSocket, {
-      calls: { residentKey: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked) },
+      calls: {
+        forwardHsmOperation: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked),
+      },
       onFault: assert.fail,
     });
     ends.push(

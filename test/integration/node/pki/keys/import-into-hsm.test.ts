@@ -54,7 +54,7 @@ const { settings } = soft.makeToken('gateway-1');
 const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
 const hsm = createHsmToken(pool, {
   pin: settings.pin,
-  refused: createRejectedPinStore(join(soft.folder, 'refused')),
+  rejectedPins: createRejectedPinStore(join(soft.folder, 'refused')),
   timeoutMs: 20_000,
   sessionsMax: 1,
   log: pino({ level: 'silent' }),

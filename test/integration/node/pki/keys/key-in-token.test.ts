@@ -28,7 +28,7 @@ import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { TokenKey, TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '#test/support/gateway/until.ts';
 import {
   keyEventRef,
@@ -291,7 +291,7 @@ describe('gateways with a token each', () => {
     runningKeys(ledgerOf(node), null, tokenOf(node), async (layout) => {
       mkdirSync(layout.cluster);
       writeFileSync(layout.clusterFile, '{}');
-      const nodeKey = rawPublicKey(loadNodeKey(layout.keys));
+      const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
       await change({ type: 'AdmitMember', member: factsOf(node, nodeKey), role: 'gateway', at: 1 });
       await welcome(nodeKey, layout);
     });
@@ -304,14 +304,14 @@ describe('gateways with a token each', () => {
     const founder = factsOf('gateway-1', await first.keys.nodeKey({}));
     await change({ type: 'FormCluster', clusterId: 'id', founder, authorities, external: false, at: 1 });
     running['gateway-2'] = await joined('gateway-2', (nodeKey) =>
-      first.keys.giveClusterKey({ node: 'gateway-2', nodeKey }),
+      first.keys.distributeClusterKey({ node: 'gateway-2', nodeKey }),
     );
   });
 
   it('say which key must be trusted where, and move nothing until then', async () => {
     const untrusted = [
-      { node: 'gateway-1', missing: 'trust', of: 'gateway-2' },
-      { node: 'gateway-2', missing: 'trust', of: 'gateway-1' },
+      { node: 'gateway-1', missing: 'trust', peer: 'gateway-2' },
+      { node: 'gateway-2', missing: 'trust', peer: 'gateway-1' },
     ];
     await until(
       async () => isDeepStrictEqual(await missing(), untrusted),
@@ -404,7 +404,7 @@ describe('gateways with a token each', () => {
     assert.equal((await key.wrapFor(own, false)).length, 0);
     mark(own);
     assert.equal((await key.wrapFor(own, true)).length, 0);
-    await hsm.takeSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(own, false) });
+    await hsm.importSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(own, false) });
     const sealed = await hsm.seal({ id: key.id, name: 'a', secret: tbs });
     assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
   });

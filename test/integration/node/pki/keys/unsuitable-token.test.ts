@@ -30,8 +30,8 @@ const { settings } = soft.makeToken(node);
 const folder = join(tokens, readdirSync(tokens)[0]!);
 const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
 const log = pino({ level: 'silent' });
-const refused = createRejectedPinStore(join(soft.folder, 'refused'));
-const hsm = createHsmToken(pool, { pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: 1, log });
+const rejectedPins = createRejectedPinStore(join(soft.folder, 'refused'));
+const hsm = createHsmToken(pool, { pin: settings.pin, rejectedPins, timeoutMs: 20_000, sessionsMax: 1, log });
 const meta = { requestId: 'a', actor: 'operator/admin', reason: 'a test', atMs: 1 };
 
 afterEach(() => faulty.be());
@@ -128,7 +128,7 @@ describe('SoftHSM whose folder is briefly absent', () => {
   }
 
   it('is neither ready nor empty, whichever call comes first, and has its keys afterwards', async () => {
-    await hsm.makeSealingKey({ id: 'a' });
+    await hsm.generateSealingKey({ id: 'a' });
     const publicKey = await hsm.wrappingKey({});
     const seal = () => hsm.seal({ id: 'a', name: 'a', secret: Buffer.alloc(1) });
     const waits = (asked: Promise<unknown>) => assert.rejects(asked, { code: 'unavailable' });
@@ -150,7 +150,7 @@ describe('SoftHSM whose folder is briefly absent', () => {
   it('has withdrawn no trust', async () => {
     const ledger = memoryLedger();
     const publishCommand = {
-      type: 'TellToken',
+      type: 'PublishToken',
       token: 'pkcs11:',
       wrappingKey: 'a2V5',
       trusts: [],

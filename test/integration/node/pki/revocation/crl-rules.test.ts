@@ -247,7 +247,7 @@ async function ours(leaf: TestCertificate, lists: readonly Served[]): Promise<st
     certificate: leaf.certificate,
     issuer: ca.certificate,
     anchor: ca.certificate,
-    others: known,
+    otherCertificates: known,
   };
   return (
     await checkCertificateStatus(

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { freePort } from '#test/support/free-port.ts';
 import {
@@ -20,7 +20,7 @@ import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocatio
 const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
-const own = allowedRanges(['127.0.0.0/8']);
+const own = parseAllowedRanges(['127.0.0.0/8']);
 const asked = createOcspClient({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
 const stops: (() => Promise<void>)[] = [];
 after(() => Promise.all(stops.map((stop) => stop())));
@@ -73,7 +73,7 @@ describe('the CA itself as responder', () => {
   });
   it('does not know a certificate, which does not count as an answer', async () => {
     const answer = await say(certificates.unknown);
-    assert.match(answer.kind === 'none' ? answer.why : '', /says that the certificate is unknown/);
+    assert.match(answer.kind === 'none' ? answer.detail : '', /says that the certificate is unknown/);
   });
 });
 
@@ -93,6 +93,6 @@ describe('another party as responder', () => {
   it('is not accepted, even with a certificate from the same CA', async () => {
     const { good } = await served(someone);
     const answer = await say(good);
-    assert.match(answer.kind === 'none' ? answer.why : '', /is not signed by the CA/);
+    assert.match(answer.kind === 'none' ? answer.detail : '', /is not signed by the CA/);
   });
 });

@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import {
   inFolder,
@@ -27,8 +27,10 @@ const low = intermediateCa(top, 'Low').certificate;
 const cross = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
 const asked: string[] = [];
-const own = allowedRanges(['127.0.0.0/8']);
-const issuersOf = createIssuerCache({ get: (request) => guardedGet(request, own) }, () => Date.now());
+const own = parseAllowedRanges(['127.0.0.0/8']);
+const fetchIssuerCertificates = createIssuerCache({ get: (request) => guardedGet(request, own) }, () =>
+  Date.now(),
+);
 let server: Server;
 
 before(async () => {
@@ -42,7 +44,9 @@ after(() => server?.close());
 
 async function issuersAt(path: string): Promise<string[]> {
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
-  const found = await issuersOf(userCertificate(top, { more: [aiaExtension({ issuer })] }).certificate.der);
+  const found = await fetchIssuerCertificates(
+    userCertificate(top, { more: [aiaExtension({ issuer })] }).certificate.der,
+  );
   return found.map((der) => Buffer.from(der).toString('hex'));
 }
 const hex = (...certificates: { readonly der: Uint8Array }[]): string[] =>

@@ -50,8 +50,8 @@ const naming = (point: PointShape): TestCertificate =>
 
 async function statusOf({ certificate }: TestCertificate): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
-  const question = { path, others: [signer.certificate.der], timeoutMs: 10_000 };
-  return (await client.statusOf(question))[0]?.kind;
+  const question = { path, otherCertificates: [signer.certificate.der], timeoutMs: 10_000 };
+  return (await client.getPathStatuses(question))[0]?.kind;
 }
 
 it('a partitioned CRL', async () => {

@@ -140,7 +140,7 @@ describe('a response about an external certificate', () => {
 
   /** The client must trust this gateway for it, because it does not speak for the external CA. */
   const askGateway = (certificate: X509Certificate): Promise<string> =>
-    ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.responder));
+    ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.ocspResponder));
 
   it('repeats what its CA says', async () => {
     const [good, revoked, unknown] = certificates as [X509Certificate, X509Certificate, X509Certificate];
@@ -193,9 +193,12 @@ describe('the socket for public requests', () => {
       const read = readOcspResponse(response);
       assert.ok(typeof read !== 'string');
       assert.ok(isSameId(read.responses[0]!.id, createCertificateId(alice, issuing)));
-      await assert.rejects(client.call('statusOf', { path: [], others: [], timeoutMs: 0 }), {
-        code: 'no-such-method',
-      });
+      await assert.rejects(
+        client.call('getPathStatuses', { path: [], otherCertificates: [], timeoutMs: 0 }),
+        {
+          code: 'no-such-method',
+        },
+      );
     } finally {
       client.close();
     }

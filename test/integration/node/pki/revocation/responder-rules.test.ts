@@ -127,7 +127,7 @@ async function ours(respond: Respond, lists: ReadonlyMap<string, Uint8Array> = n
   const clock = (): number => nowMs;
   const ports = { ...localStatusPorts(lists, clock), responders: createOcspClient({ exchange }, clock) };
   const { certificate: issuer } = ca;
-  const question = { certificate: ann.certificate, issuer, anchor: issuer, others: [] };
+  const question = { certificate: ann.certificate, issuer, anchor: issuer, otherCertificates: [] };
   return (await checkCertificateStatus(ports, question, 1000)).kind;
 }
 

@@ -59,7 +59,7 @@ export async function validateStage(): Promise<ValidateStage> {
   const feed = await feedModels(ledger, models);
   const ports = { ledger, keys };
   const options = { ports, models, node: 'gateway-1', log, nowMs: () => Date.now() };
-  const stopResponder = startResponderCertificates({ ...options, folder: layout.responder });
+  const stopResponder = startResponderCertificates({ ...options, folder: layout.ocspResponder });
   const port = await freePort();
   const settings = settingsSchema.parse({
     data: layout.root,
@@ -68,7 +68,7 @@ export async function validateStage(): Promise<ValidateStage> {
   });
   const context = { settings, layout, log };
   const processes = [await startFetch(context), await startValidate(context)];
-  const refresh = async (): Promise<void> => feed.reached((await ledger.head()).position);
+  const refresh = async (): Promise<void> => feed.waitForPosition((await ledger.head()).position);
   return {
     layout,
     ledger,

@@ -14,7 +14,7 @@ import {
 import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { portProblem } from '#node/platform/config/start-problem.ts';
+import { describePortProblem } from '#node/platform/config/start-problem.ts';
 import { pem, root } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
@@ -80,10 +80,10 @@ describe('a port that is in use', () => {
     holder.close();
     const settings = settingsOf(`node: a\nweb:\n  port: ${port}\n`);
     assert.match(
-      portProblem(error, settings) ?? '',
+      describePortProblem(error, settings) ?? '',
       new RegExp(`yaml:3: web\\.port: 127\\.0\\.0\\.1:${port} is in use`),
     );
-    assert.equal(portProblem(new Error('other'), settings), null);
+    assert.equal(describePortProblem(new Error('other'), settings), null);
   });
 });
 
@@ -101,6 +101,9 @@ describe('the health endpoint that virtual addresses turn on', () => {
 
   it('is named if another program has its port', () => {
     const error = { syscall: 'listen', code: 'EADDRINUSE', address: '127.0.0.1', port: 8081 };
-    assert.match(portProblem(error, settingsOf(service)) ?? '', /health\.port: 127\.0\.0\.1:8081 is in use/);
+    assert.match(
+      describePortProblem(error, settingsOf(service)) ?? '',
+      /health\.port: 127\.0\.0\.1:8081 is in use/,
+    );
   });
 });

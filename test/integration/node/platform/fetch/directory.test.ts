@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
-import { getFromDirectory, readDirectoryUrl, searchDirectory } from '#node/platform/fetch/directory.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { getFromDirectory, parseLdapUrl, searchDirectory } from '#node/platform/fetch/directory.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import { DAY, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { makeCrl } from '#test/support/node/formats/crypto/x509/build-crl.ts';
 
-const loopback = allowedRanges(['127.0.0.0/8']);
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1_000_000 };
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + DAY };
@@ -122,8 +122,8 @@ describe('the LDAP URL of a CRL', () => {
   });
 
   it('is rejected without a server or an attribute', () => {
-    assert.equal(readDirectoryUrl('ldap:///CN=My%20CA?certificateRevocationList?base'), null);
-    assert.equal(readDirectoryUrl('ldap://directory.example/CN=My%20CA'), null);
-    assert.equal(readDirectoryUrl('ldap://directory.example/CN=%ZZ?a'), null);
+    assert.equal(parseLdapUrl('ldap:///CN=My%20CA?certificateRevocationList?base'), null);
+    assert.equal(parseLdapUrl('ldap://directory.example/CN=My%20CA'), null);
+    assert.equal(parseLdapUrl('ldap://directory.example/CN=%ZZ?a'), null);
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { it } from 'node:test';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 
 function ber(tag: number, ...parts: Buffer[]): Buffer {
@@ -41,12 +41,12 @@ it('reads on after an empty page that has a cookie', async (t) => {
       scope: 'sub',
       filter: '(cn=*)',
       attributes: [],
-      inPages: true,
+      usePaging: true,
       timeoutMs: 20_000,
       bytesMax: 10_000,
       entriesMax: 10,
     },
-    allowedRanges(['127.0.0.1']),
+    parseAllowedRanges(['127.0.0.1']),
   );
   assert.deepEqual(result.kind === 'ok' ? result.entries.map(({ dn }) => dn) : result, ['cn=a', 'cn=b']);
 });

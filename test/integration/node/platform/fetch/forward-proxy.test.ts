@@ -15,7 +15,7 @@ import { decode, encode } from 'dns-packet';
 import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
@@ -25,7 +25,7 @@ import { type Squid, squid } from '#test/support/node/platform/fetch/squid.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
 const tls = privateCa(folder);
-const own = allowedRanges(['127.0.0.1']);
+const own = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
 const seen: IncomingMessage[] = [];
 const servers: Server[] = [];
@@ -159,7 +159,7 @@ describe('a request through the proxy', () => {
       method: 'GET',
       headers: {},
       redirects: 'none',
-      silenceMs: 60_000,
+      idleTimeoutMs: 60_000,
       signal: AbortSignal.timeout(60_000),
     } as const;
     const settings = through({ url: `https://127.0.0.1:${await tlsProxy()}` });
@@ -223,7 +223,7 @@ describe('the address guard with a proxy', () => {
       kind: 'failed',
       detail: 'there is no host www.none.test',
       code: 'ENOTFOUND',
-      isNoName: true,
+      isHostNotFound: true,
     });
     assert.deepEqual(await ask('www.broken.test'), {
       kind: 'failed',
@@ -243,7 +243,7 @@ describe('a response from the proxy itself', () => {
     writeFileSync(passwordFile, 'wrong');
     const ask = async (url: string, settings: HttpSettings): Promise<string> => {
       const end = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
-      return end.kind === 'failed' && !end.isNoName ? end.detail : JSON.stringify(end);
+      return end.kind === 'failed' && !end.isHostNotFound ? end.detail : JSON.stringify(end);
     };
     for (const url of bothUrls('www.partner.test')) {
       assert.match(
@@ -265,15 +265,15 @@ describe('a response from the proxy itself', () => {
     for (const url of bothUrls('openpgpkey.partner.test')) {
       const blind = await get(url);
       const seeing = await get(url, through({}, { test: ['ns.test'] }));
-      assert.ok(blind.kind === 'failed' && !blind.isNoName && blind.code === 'EUNRESOLVED', url);
-      assert.ok(seeing.kind === 'failed' && seeing.isNoName, url);
+      assert.ok(blind.kind === 'failed' && !blind.isHostNotFound && blind.code === 'EUNRESOLVED', url);
+      assert.ok(seeing.kind === 'failed' && seeing.isHostNotFound, url);
     }
   });
 
   it('times out if it never comes', async () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
     for (const target of bothUrls('www.partner.test')) {
-      const end = await guardedGet({ ...limits, url: target, silenceMs: 300 }, own, through({ url }));
+      const end = await guardedGet({ ...limits, url: target, idleTimeoutMs: 300 }, own, through({ url }));
       assert.equal(formatResult(end), 'timeout: no data for 300 ms');
     }
   });

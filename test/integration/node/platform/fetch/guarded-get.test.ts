@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, describe, it } from 'node:test';
-import { allowedRanges, mayConnect } from '#node/platform/fetch/address-guard.ts';
+import { mayConnect, parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 
 const servers: Server[] = [];
@@ -16,7 +16,7 @@ async function serve(listener: RequestListener): Promise<string> {
   await new Promise((resolve) => server.once('listening', resolve));
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
-const loopback = allowedRanges(['127.0.0.0/8']);
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const limits = { timeoutMs: 5000, bytesMax: 1000 };
 
 describe('untrusted addresses', () => {
@@ -43,7 +43,7 @@ describe('untrusted addresses', () => {
       assert.equal(mayConnect(address, null), false, address);
     assert.ok(mayConnect('192.0.66.1', null));
     assert.ok(mayConnect('2606:4700::1111', null));
-    assert.ok(mayConnect('10.1.2.3', allowedRanges(['10.1.0.0/16'])));
+    assert.ok(mayConnect('10.1.2.3', parseAllowedRanges(['10.1.0.0/16'])));
   });
 
   it('are rejected by name and by IP address, without a connection', async () => {

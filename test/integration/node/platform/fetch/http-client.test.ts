@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
 import { queryHkp } from '#node/pki/key-search/sources.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
-import { nextHop } from '#node/platform/fetch/http-client.ts';
+import { followRedirect } from '#node/platform/fetch/http-client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { createRetryAfterGate, parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
@@ -43,7 +43,7 @@ async function serve(
 const redirecting = (status: number, location: string): ReturnType<typeof serve> =>
   serve((response, { path }) => (path === '/' ? response.writeHead(status, { location }) : response).end());
 
-const own = allowedRanges(['127.0.0.1']);
+const own = parseAllowedRanges(['127.0.0.1']);
 const limits = { timeoutMs: 60_000, bytesMax: 1000 };
 const posted = {
   ...limits,
@@ -95,8 +95,8 @@ describe('redirects', () => {
     assert.deepEqual([other.seen[0]?.body, other.seen[0]?.headers.authorization], ['question', undefined]);
     const identity = { certificate: 'c', key: 'k' };
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {}, identity };
-    assert.equal(nextHop(hop, 302, '/x', 'any')?.identity, identity);
-    assert.equal(nextHop(hop, 302, 'https://b.example/', 'any')?.identity, undefined);
+    assert.equal(followRedirect(hop, 302, '/x', 'any')?.identity, identity);
+    assert.equal(followRedirect(hop, 302, 'https://b.example/', 'any')?.identity, undefined);
   });
 
   it('stay on the origin where the request demands it', async () => {
@@ -111,8 +111,11 @@ describe('redirects', () => {
 
   it('lead from HTTPS to HTTP only for signed content', () => {
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {} };
-    assert.throws(() => nextHop(hop, 302, 'http://a.example/', 'no-downgrade'), /from HTTPS to unencrypted/);
-    assert.equal(nextHop(hop, 302, 'http://a.example/', 'any')?.url.protocol, 'http:');
+    assert.throws(
+      () => followRedirect(hop, 302, 'http://a.example/', 'no-downgrade'),
+      /from HTTPS to unencrypted/,
+    );
+    assert.equal(followRedirect(hop, 302, 'http://a.example/', 'any')?.url.protocol, 'http:');
   });
 
   it('pass the address guard', async () => {
@@ -175,7 +178,7 @@ describe('a download', () => {
   it('ends when the server falls silent, before or in the body', async () => {
     for (const answer of [() => {}, (response: ServerResponse) => response.write('half')]) {
       const { url } = await serve(answer);
-      assert.deepEqual(await guardedGet({ ...limits, url, silenceMs: 200 }, own), {
+      assert.deepEqual(await guardedGet({ ...limits, url, idleTimeoutMs: 200 }, own), {
         kind: 'timeout',
         detail: 'no data for 200 ms',
       });

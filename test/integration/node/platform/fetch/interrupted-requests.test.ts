@@ -21,7 +21,7 @@ async function post(t: TestContext, reply: string, body?: Buffer) {
     headers: {},
     body,
     redirects: 'none',
-    silenceMs: 60_000,
+    idleTimeoutMs: 60_000,
     signal: deadline.signal,
   } as const;
   const response = await sendHttp(request, { isAllowed: () => true });

@@ -5,19 +5,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Entry } from '#node/partners/key-server/ldap/message.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory, selectReferrals } from '#node/platform/fetch/directory.ts';
 import type { DirectoryResult, DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import { type Page, scriptedDirectory } from './scripted-directory.ts';
 
-const loopback = allowedRanges(['127.0.0.0/8']);
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const userSearch = {
   base: 'DC=ad',
   scope: 'sub',
   filter: '(mail=*)',
   attributes: ['member'],
-  inPages: true,
+  usePaging: true,
 } as const;
 const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
 
@@ -54,7 +54,7 @@ describe('a long result', () => {
 
   it('is truncated if the server ignores the size limit, as Samba does', async () => {
     const pages = [{ entries: ['a', 'b', 'c'].map((name) => userEntry(name)) }];
-    assert.equal(namesOf(await answered(pages, { entriesMax: 2, inPages: false })), 'ab');
+    assert.equal(namesOf(await answered(pages, { entriesMax: 2, usePaging: false })), 'ab');
     assert.equal((await answered(pages, { entriesMax: 2 })).kind, 'too-large');
   });
 
@@ -140,7 +140,7 @@ describe('a referral to another server', () => {
       const asked = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
       const named = (end: DirectoryResult): unknown =>
         end.kind === 'ok'
-          ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.notAsked]
+          ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.skippedReferrals]
           : end;
       assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true })), ['Here', [host]]);
       const follow = [host];

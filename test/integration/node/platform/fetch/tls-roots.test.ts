@@ -15,7 +15,7 @@ import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withDirectory } from '#node/platform/fetch/directory-connection.ts';
 import { sendHttp } from '#node/platform/fetch/http-client.ts';
 import { publicCas } from '#node/platform/fetch/public-cas.ts';
-import { tlsOptions } from '#node/platform/fetch/trust-options.ts';
+import { buildTlsOptions } from '#node/platform/fetch/trust-options.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
 import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
@@ -70,14 +70,14 @@ const CLIENTS: Record<string, () => Promise<unknown>> = {
       url: new URL(`https://${host}:${port}/`),
       method: 'GET',
       headers: {},
-      silenceMs: 30_000,
+      idleTimeoutMs: 30_000,
       signal: AbortSignal.timeout(30_000),
     };
     (await sendHttp(request, { isAllowed: () => true })).resume();
   },
   'HTTPS with a client certificate'() {
     const { cert, key } = ca.issue(['client.example']);
-    return handshake(tlsOptions(host, { extraCas: [], identity: { certificate: cert, key } }));
+    return handshake(buildTlsOptions(host, { extraCas: [], identity: { certificate: cert, key } }));
   },
   LDAP() {
     const loopback = new BlockList();
@@ -120,7 +120,7 @@ it('adds the CAs of a CA file, except a distrusted root', async () => {
   publish([toTlsRoot(ca, { isDistrusted: true })]);
   await assert.rejects(handshake(levels('verified')), /unsuitable certificate purpose/);
   await handshake(levels('opportunistic'));
-  await handshake(tlsOptions(host, { exclusiveCas: ca.root, extraCas: [] }));
+  await handshake(buildTlsOptions(host, { exclusiveCas: ca.root, extraCas: [] }));
 });
 
 /** Connects to a server that sends exactly these certificates. */
@@ -128,7 +128,7 @@ async function presentChain(key: string, chain: string[], extraCas: string[] = [
   const peer = createServer({ cert: chain.join(''), key }).listen(0, '127.0.0.1');
   await once(peer, 'listening');
   try {
-    await handshake({ ...tlsOptions(host, { extraCas }), port: (peer.address() as AddressInfo).port });
+    await handshake({ ...buildTlsOptions(host, { extraCas }), port: (peer.address() as AddressInfo).port });
   } finally {
     peer.close().closeAllConnections();
   }

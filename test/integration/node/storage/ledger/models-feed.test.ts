@@ -66,7 +66,7 @@ describe('the feed of the read models', () => {
     const feed = await feedModels(ledger, new ReadModels(), { savesSnapshots: true, saveEveryEvents: 2n });
     await record('d', 'e');
     const { position } = await ledger.head();
-    await feed.reached(position);
+    await feed.waitForPosition(position);
     while ((await ledger.snapshots.load(NAME))?.at.position !== position) {
       await new Promise((resolve) => setImmediate(resolve));
     }

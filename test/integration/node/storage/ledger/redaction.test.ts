@@ -90,7 +90,7 @@ describe('redaction through the ledger', () => {
       ...change,
       payload: Buffer.from(Buffer.from(change.payload).toString().replace(derOf(ANNA), '')),
     }));
-    await feed.reached((await ledger.redact(changes, META))!);
+    await feed.waitForPosition((await ledger.redact(changes, META))!);
     assert.deepEqual(models.certificates.listByAddress(ANNA), []);
     assert.equal(models.certificates.listByAddress(GONE).length, 1);
     assert.deepEqual([inUse.der, models.certificates.get('c1')!.facts.der], [derOf(BRAM), derOf(BRAM)]);

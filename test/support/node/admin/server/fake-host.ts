@@ -131,7 +131,7 @@ function fakeNetwork(done: Done): AdminServices['network'] {
   };
   return {
     view: async () => view,
-    async try({ change, seconds }, by) {
+    async beginTrial({ change, seconds }, by) {
       view = { ...view, trial: { id: TRIAL, change, stage: 'waits', leftMs: seconds * 1000 } };
       done(`machine network ${JSON.stringify(change)}`, by);
       return { id: TRIAL };

@@ -1,13 +1,13 @@
 /** Stands in for the `fetch` process, so that nothing leaves this machine. A test replaces the calls that it needs answered. */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 
 const HOST = '127.0.0.1';
-const ALLOWED = allowedRanges([HOST]);
+const ALLOWED = parseAllowedRanges([HOST]);
 const REFUSED = { kind: 'failed', code: 'ECONNREFUSED', detail: 'connect ECONNREFUSED' } as const;
 
 const isLocal = (url: string): boolean => new URL(url).hostname === HOST;
@@ -19,7 +19,7 @@ export const localNetwork = (): FetchPort => ({
   exchange: async (request) => (isLocal(request.url) ? guardedExchange(request, ALLOWED) : REFUSED),
   searchDirectory: async (request) => (isLocal(request.server) ? searchDirectory(request, ALLOWED) : REFUSED),
   changeDirectory: async (request) => (isLocal(request.server) ? changeDirectory(request, ALLOWED) : REFUSED),
-  askDns: async () => ({ kind: 'ok', validated: true, records: [] }),
+  lookUpDns: async () => ({ kind: 'ok', validated: true, records: [] }),
   dnsRecords: async () => ({ kind: 'none', code: 'ENOTFOUND' }),
   secureRecords: async ({ name }) => ({ kind: 'ok', records: [], isSecure: false, owner: name }),
 });

@@ -31,9 +31,13 @@ export async function addUsers({ admin }: RunningWeb): Promise<void> {
 }
 
 /** Returns the IDs. A user gets a signing and an encryption certificate; `address` may also be a mail domain. */
-export function addSmimeKeys({ deps, by }: RunningWeb, address = ANNA, isAnew = false): Promise<string[]> {
+export function addSmimeKeys(
+  { deps, by }: RunningWeb,
+  address = ANNA,
+  forceReissue = false,
+): Promise<string[]> {
   const authority = createCertificateAuthority(deps, SMALL_KEYS);
-  return createKeys({ ...deps, authority }, { address, technology: 'smime', isAnew }, by());
+  return createKeys({ ...deps, authority }, { address, technology: 'smime', forceReissue }, by());
 }
 
 /** Imports a list of users in CSV format. */

@@ -36,7 +36,7 @@ const recipientFacts = (address: string): RecipientKeys => ({
   language: 'en',
   isInternal: isOurs(address),
   enrolled: isOurs(address),
-  person: userFacts(address),
+  user: userFacts(address),
   certificate: address.startsWith('bob@') ? CERTIFICATE : null,
   noCertificateReason: 'no certificate is known',
   capabilities: null,
@@ -64,7 +64,7 @@ export function factsAbout({ sender, zone, recipients }: FactsRequest): FactsRes
     author: ours
       ? { address: sender, missingReason: '' }
       : { address: null, missingReason: 'not one of ours' },
-    senderPerson: userFacts(sender),
+    senderUser: userFacts(sender),
     authorKey: null,
     senderLanguage: null,
     externalSender: null,

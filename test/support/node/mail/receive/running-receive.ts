@@ -9,7 +9,7 @@ import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts'
 import { start } from '#node/mail/receive/start.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { freePort } from '#test/support/free-port.ts';
 
@@ -35,7 +35,7 @@ export function spoolFolder(parent: string = tmpdir()): SpoolFolder {
     mkdirSync(folder, { recursive: true });
   }
   const key = newBoxKey();
-  const privateKey = boxPrivateKey(key.privateKey);
+  const privateKey = importBoxPrivateKey(key.privateKey);
   writeFileSync(layout.spoolPublicKey, key.publicKey);
   writeFileSync(layout.receivePolicy, JSON.stringify({ v: 1, domains: ['ours.example'] }));
   const open = async (name: string): Promise<SpooledMail> => {

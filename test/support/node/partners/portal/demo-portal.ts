@@ -8,7 +8,7 @@ import { pino } from 'pino';
 import type { PortalBackend, SessionView } from '#node/partners/portal/backend/port.ts';
 import { startPortalServer } from '#node/partners/portal/server.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
 export const look = { organisation: 'Klinik <Süd>', colour: '#ffcc00', logo: null, footer: 'Impressum' };
@@ -54,7 +54,7 @@ export async function demoPortal(
     incoming: join(folder, 'incoming'),
     ready: join(folder, 'ready'),
     spare: join(folder, 'spare'),
-    publicKey: () => rawPublicKey(privateKey),
+    publicKey: () => exportRawPublicKey(privateKey),
     freeBytesMin: 0,
     onBroken: (error) => assert.fail(error),
   });

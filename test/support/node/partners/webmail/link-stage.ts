@@ -8,7 +8,7 @@ import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { type HostStore, openHostStore } from '#node/partners/webmail/link/host-store.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
-import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
+import { issuePairingToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { createRequestRelay, type RequestRelay } from '#node/partners/webmail/link/request-relay.ts';
 import { createGatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
@@ -68,25 +68,25 @@ export async function testServer(
   const identity = known.identity ?? (await createTlsIdentity('dmz', Date.now()));
   const store = await MailboxStore.open(folder, freeBytesMin);
   const posts = openOutbox(join(folder, 'posts'));
-  const failed = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
+  const failedSignIns = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
   const lost: MailboxItem[] = [];
   let settings: SharedSettings | null = null;
   const requests = createRequestRelay(() => true);
   const hosts = openHostStore(folder);
   const server = await startLinkServer({
-    pageEndsAtMs: () => null,
+    getCertificateExpiryMs: () => null,
     hosts,
     address,
     port,
     identity,
-    failed,
+    failedSignIns,
     store,
     outbox: posts,
     requests,
     log,
     freeBytesMin,
     pairing: openPairing(folder, Date.now),
-    sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
+    sweep: { listLost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
     time: createGatewayTime(),
     changeAccess: async () => {},
     onSettings: (received) => {
@@ -98,7 +98,7 @@ export async function testServer(
     if (isStopped) return;
     isStopped = true;
     await server.stop();
-    failed.close();
+    failedSignIns.close();
     await store.close();
   };
   return {
@@ -106,7 +106,7 @@ export async function testServer(
     store,
     posts,
     requests,
-    failed,
+    failed: failedSignIns,
     hosts,
     port,
     lost,
@@ -114,7 +114,7 @@ export async function testServer(
     settings: () => settings,
     async wayAs(name, gateway) {
       const place = { host: address, port, fingerprint: identity.fingerprint };
-      const token = parsePairingToken(newToken(folder, place, { nowMs: Date.now() }));
+      const token = parsePairingToken(issuePairingToken(folder, place, { nowMs: Date.now() }));
       if (!token) throw new Error('no token');
       const { certificate, key } = gateway ?? (await createTlsIdentity(name, Date.now()));
       return { name, ...token, identity: { certificate, key } };

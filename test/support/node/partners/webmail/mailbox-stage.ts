@@ -115,9 +115,9 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
     context: { settings, layout, log },
     store,
     failedSignIns: openFailedSignIns(join(folder, 'failed.json')),
-    shared: () => shared,
+    getSharedSettings: () => shared,
     writeNote: (note) => void notes.push(note),
-    receiver: createSubmissionReceiver({
+    createComposeCalls: createSubmissionReceiver({
       store,
       outbox: posts,
       scratch: join(layout.webmail, 'incoming'),

@@ -1,7 +1,7 @@
 /** A scratch gateway that requests certificates from external CAs on the loopback address, with a clock that can jump. */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { meta, SETTINGS, scratchGateway } from './scratch-gateway.ts';
@@ -22,7 +22,7 @@ export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0]
     ...gateway.ports,
     models,
     directory: listedUsers(models),
-    fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])) },
+    fetch: { exchange: (request) => guardedExchange(request, parseAllowedRanges(['127.0.0.1'])) },
     nowMs: () => Date.now() + aheadMs,
     async waitForModels() {
       for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
@@ -37,7 +37,7 @@ export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0]
     /** Each attempt is an hour after the last, so that none is skipped as too early. */
     async ask(issuer: ExternalIssuer, address: string, name = '') {
       aheadMs += 3_600_000;
-      const user = { address, name, keepsRefusedKey: true };
+      const user = { address, name, reuseRejectedKey: true };
       const result = await requestFromIssuer(ports, SETTINGS, issuer, user, meta({ atMs: ports.nowMs() }));
       await ports.waitForModels();
       return result;

@@ -15,7 +15,7 @@ import { octetString, oid, printableString, sequence, set } from '#node/formats/
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { attributeValues } from '#node/formats/crypto/cms/signer-info.ts';
+import { readAttributeValues } from '#node/formats/crypto/cms/signer-info.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { SCEP_OID, SCEP_SCHEME } from '#node/formats/crypto/scep/pki-message.ts';
 import { issuingServer } from './issuing-server.ts';
@@ -59,7 +59,7 @@ export async function ndesServer() {
     );
     const recipient = ['-recip', 'ra-encrypt.pem', '-inkey', 'ra-encrypt.key'];
     const content = run(['cms', '-decrypt', '-binary', '-inform', 'DER', ...recipient], envelope);
-    const values = attributeValues(readBer(readSigned({ cms: [message] }).signers[0]!.signedAttributes!));
+    const values = readAttributeValues(readBer(readSigned({ cms: [message] }).signers[0]!.signedAttributes!));
     const type = values.get(SCEP_OID.messageType)!.text();
     const transaction = values.get(SCEP_OID.transactionId)!.text();
     const csr =

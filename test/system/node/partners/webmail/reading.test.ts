@@ -200,7 +200,7 @@ describe('a mailbox', () => {
     await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(mailOf(`Letter ${i}`, text))));
     assert.match(await get('/inbox?q=letter+199'), /Found: 1\b/);
     const catalogues = async (): Promise<string[]> =>
-      (await stage.store.items(stage.mailbox))
+      (await stage.store.listItems(stage.mailbox))
         .map(({ name }) => name)
         .filter((name) => name.startsWith('c.'));
     await until(
@@ -221,7 +221,7 @@ describe('a mailbox', () => {
     const places = [8, -20]; // Damage the box that holds its key, then its text.
     for (const place of places) {
       const name = await stage.put(mail);
-      const row = (await stage.store.item(stage.mailbox, name)) ?? assert.fail();
+      const row = (await stage.store.getItem(stage.mailbox, name)) ?? assert.fail();
       const path = stage.store.filePath(stage.mailbox, row);
       const octets = readFileSync(path);
       const at = (octets.length + place) % octets.length;
@@ -229,7 +229,7 @@ describe('a mailbox', () => {
       writeFileSync(path, octets);
       const page = await get(`/letters/${name}`);
       assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(place));
-      assert.equal((await stage.store.item(stage.mailbox, name))?.readAtMs, undefined);
+      assert.equal((await stage.store.getItem(stage.mailbox, name))?.readAtMs, undefined);
       assert.equal((await stage.visitor.get('/inbox')).status, 200);
     }
   });

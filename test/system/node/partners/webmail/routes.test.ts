@@ -107,10 +107,10 @@ describe('a webmail server', () => {
   /** The complete state of the mailbox, including its content. */
   async function stand(): Promise<unknown> {
     const { store, mailbox, notes } = stage;
-    const items = await store.items(mailbox);
+    const items = await store.listItems(mailbox);
     const files = items.map((row) => readFileSync(store.filePath(mailbox, row)).toString('base64'));
     return {
-      owner: await store.mailbox(mailbox),
+      owner: await store.getMailbox(mailbox),
       items,
       files,
       notes: notes.filter((entry) => entry.mailbox === mailbox),

@@ -70,7 +70,7 @@ describe('an address with two mailboxes', () => {
       notes.map((note) => note.note === 'recalled' && note.found),
       ['read', 'unread'],
     );
-    assert.deepEqual(await stage.store.items(second.mailbox), []);
+    assert.deepEqual(await stage.store.listItems(second.mailbox), []);
   });
 
   it('allows five guesses in all, and signing in to one mailbox earns none at the other', async () => {

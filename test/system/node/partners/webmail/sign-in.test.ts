@@ -216,7 +216,7 @@ describe('signing in to webmail', () => {
     const token = await visitor.token('/account/delete');
     assert.equal((await visitor.post('/account/delete', { token, password: 'wrong' })).status, 403);
     assert.equal((await visitor.post('/account/delete', { token, password: PASSWORD })).status, 200);
-    assert.deepEqual(await stage.store.items(stage.mailbox), []);
+    assert.deepEqual(await stage.store.listItems(stage.mailbox), []);
     const notes = stage.notes.map(({ note }) => note);
     const last = new Set(notes.slice(notes.indexOf('closed')));
     assert.deepEqual([...last], ['closed', 'ended'], 'a sender learns what was never read');

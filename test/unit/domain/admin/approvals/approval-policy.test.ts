@@ -6,7 +6,7 @@ import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(approvalPolicyDecider);
 const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
-const demand = { type: 'DemandConsent', acts: ['export-private-key'], persons: 2, at: 1 } as const;
+const demand = { type: 'DemandConsent', acts: ['export-private-key'], approverCount: 2, at: 1 } as const;
 
 describe('the approval requirement', () => {
   it('is recorded once, and can be lifted', () => {
@@ -19,16 +19,16 @@ describe('the approval requirement', () => {
   it('keeps the schema that earlier releases read, unless it names something new', () => {
     const policies = [['export-private-key'], ['appoint-delegate'], ['all']] as const;
     assert.deepEqual(
-      policies.map((acts) => approvalPolicyDecider.schemaOf?.({ ...demanded, acts })),
+      policies.map((acts) => approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts })),
       [1, 2, 2],
     );
   });
   it('needs a second approver to be enabled, but not to be lifted', () => {
     given()
-      .when({ ...demand, persons: 1 })
+      .when({ ...demand, approverCount: 1 })
       .refuses('no-second-person');
     given(demanded)
-      .when({ ...demand, acts: [], persons: 1, at: 2 })
+      .when({ ...demand, acts: [], approverCount: 1, at: 2 })
       .records({ ...demanded, acts: [], at: 2 });
   });
 });

@@ -7,10 +7,10 @@ import { expiredBackups, isBackupOverdue, nextBackupAt } from '#domain/admin/bac
 /** A time in March 2027, which starts on a Monday. */
 const at = (day: number, hour: number, minute = 0): number => Date.UTC(2027, 2, day, hour, minute);
 
-const every = (everyHours: number, redirectedAt = at(1, 9)): PlannedBackups => ({
+const every = (everyHours: number, destinationChangedAt = at(1, 9)): PlannedBackups => ({
   plan: { keys: ['age1'], target: { kind: 'folder', path: '/mnt' }, everyHours, atHourUtc: 2, keepDays: 30 },
   scheduledAt: at(1, 9),
-  redirectedAt,
+  destinationChangedAt,
 });
 const good = (atMs: number) => ({ testedAt: atMs, triedAt: atMs });
 

@@ -28,7 +28,7 @@ const WORKING: ConfigurationFacts = {
   hasVisitorPages: false,
   demoData: [],
   unroutedDomains: [],
-  serverProblem: () => null,
+  findServerProblem: () => null,
 };
 const OUTGOING = { direction: 'outgoing' };
 const LOOPBACK = 'https://127.0.0.1:8445/';
@@ -178,7 +178,7 @@ describe('a link', () => {
     assert.deepEqual(check(WEBMAIL, loopback), [
       { code: 'link-loopback', facts: { name: LOOPBACK }, source: 'webmail' },
     ]);
-    assert.deepEqual(codes(WEBMAIL, { ...loopback, isDemo: true, serverProblem: () => 'loopback' }), []);
+    assert.deepEqual(codes(WEBMAIL, { ...loopback, isDemo: true, findServerProblem: () => 'loopback' }), []);
   });
 
   it('is checked wherever recipients get it, and nowhere else', () => {
@@ -205,7 +205,7 @@ describe('a link', () => {
 
   it('needs a server that answers it, on an intranet too', () => {
     const served = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
-      codes(WEBMAIL, { webmailUrl, serverProblem: () => problem });
+      codes(WEBMAIL, { webmailUrl, findServerProblem: () => problem });
     assert.deepEqual(served('loopback'), ['link-not-served loopback']);
     assert.deepEqual(served('untrusted'), ['link-not-public untrusted']);
     assert.deepEqual(served('untrusted', 'https://mail.lan'), ['link-not-public internal']);

@@ -10,7 +10,7 @@ import {
 } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 
-const { zero, decide, evolve } = cloudServerDecider;
+const { initialState, decide, evolve } = cloudServerDecider;
 const at = 1;
 const word = (digest: string): CloudToken => ({ digest, sealed: `sealed ${digest}` });
 const settings = cloudSettingsSchema.parse({
@@ -42,7 +42,7 @@ const passed = (test: 'arrival' | 'bounce-in' | 'bounce-out'): CloudServerComman
 const switchOn: CloudServerCommand = { type: 'SwitchCloudReturn', on: true, at };
 
 function after(...commands: readonly CloudServerCommand[]): CloudServer {
-  let state = zero;
+  let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
     assert.equal(decision.kind, 'accepted', JSON.stringify([command.type, decision]));
@@ -62,7 +62,7 @@ describe('routing mail back to a cloud server', () => {
     assert.equal(refusal(switchOn, after(add, setCertificate)), 'not-tested');
     assert.equal(refusal(switchOn, after(add, setCertificate, passed('arrival'))), 'not-tested');
     const on = after(add, setCertificate, passed('bounce-in'), switchOn);
-    assert.ok(on.status === 'here' && on.returns);
+    assert.ok(on.status === 'active' && on.returns);
   });
 
   it('for Internet delivery also needs such a test message to the Internet', () => {
@@ -99,22 +99,22 @@ describe('routing mail back to a cloud server', () => {
 });
 
 describe('a shared secret', () => {
-  const change: CloudServerCommand = { type: 'ChangeCloudWord', use: 'incoming', word: word('new'), at };
+  const change: CloudServerCommand = { type: 'RotateCloudToken', use: 'incoming', word: word('new'), at };
   it('is valid alongside the previous one until that is dropped', () => {
     const changed = after(add, change);
-    assert.ok(changed.status === 'here');
+    assert.ok(changed.status === 'active');
     assert.deepEqual(changed.words.incoming, { now: word('new'), before: word('i') });
     assert.equal(refusal({ ...change, word: word('third') }, changed), 'old-word-counts');
-    const dropped = after(add, change, { type: 'DropOldCloudWord', use: 'incoming', at });
-    assert.ok(dropped.status === 'here');
+    const dropped = after(add, change, { type: 'DropOldCloudToken', use: 'incoming', at });
+    assert.ok(dropped.status === 'active');
     assert.deepEqual(dropped.words.incoming, { now: word('new'), before: null });
   });
 });
 
 describe('a cloud server', () => {
   it('is rejected without proof of the customer, or as a duplicate', () => {
-    assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, zero), 'malformed');
-    assert.equal(refusal({ ...add, name: 'No Name' }, zero), 'malformed');
+    assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, initialState), 'malformed');
+    assert.equal(refusal({ ...add, name: 'No Name' }, initialState), 'malformed');
     assert.equal(refusal(add, after(add)), 'already-there');
     assert.equal(refusal(switchOn, after(add, { type: 'RemoveCloudServer', at })), 'unknown');
   });

@@ -120,7 +120,7 @@ describe('the connection policy', () => {
       const decision = connectionPolicyDecider.decide(command, policy);
       assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
       return decision.events.reduce(connectionPolicyDecider.evolve, policy);
-    }, connectionPolicyDecider.zero);
+    }, connectionPolicyDecider.initialState);
   const set = (name: string, version: number): ConnectionPolicyCommand => {
     return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
   };

@@ -9,7 +9,7 @@ import {
   deviceSettingsSchema,
 } from '#domain/mail/devices/device.ts';
 
-const { zero, decide, evolve } = deviceDecider;
+const { initialState, decide, evolve } = deviceDecider;
 const at = 1_000;
 const key = `${'A'.repeat(43)}=`;
 const verifier = (salt: string): string => `SCRAM-SHA-256$10000:${salt.padEnd(22, 'A')}==$${key}:${key}`;
@@ -23,7 +23,7 @@ const password = (salt: string, oldUntilMs: number | null = null): DeviceCommand
 });
 
 function after(...commands: readonly DeviceCommand[]): Device {
-  let state = zero;
+  let state = initialState;
   for (const command of commands) {
     const decision = decide(command, state);
     assert.equal(decision.kind, 'accepted', JSON.stringify([command, decision]));
@@ -36,7 +36,9 @@ const refusal = (command: DeviceCommand, state: Device): string => {
   return decision.kind === 'refused' ? decision.refusal : `accepted ${decision.events.length}`;
 };
 const passwordsOf = (device: Device): unknown =>
-  device.status === 'here' ? device.passwords.map((password) => [password.verifier, password.untilMs]) : null;
+  device.status === 'active'
+    ? device.passwords.map((password) => [password.verifier, password.untilMs])
+    : null;
 
 describe('the password of a device', () => {
   it('expires immediately when it is changed, or stays valid alongside the new one until a given time', () => {
@@ -81,12 +83,15 @@ describe('a device', () => {
       settings: { ...settings, ...change },
       at,
     });
-    assert.equal(refusal(named('Scanner 3', {}), zero), 'malformed-name');
-    assert.equal(refusal(named('scanner', { senders: [] }), zero), 'malformed');
+    assert.equal(refusal(named('Scanner 3', {}), initialState), 'malformed-name');
+    assert.equal(refusal(named('scanner', { senders: [] }), initialState), 'malformed');
     for (const sender of ['not an address', 'scanner', 'scan@'])
-      assert.equal(refusal(named('scanner', { senders: [sender] }), zero), 'malformed', sender);
-    assert.equal(refusal(named('relay', { byAddress: true }), zero), 'malformed');
-    assert.equal(refusal(named('relay', { byAddress: true, peers: ['10.0.0.9'] }), zero), 'accepted 1');
+      assert.equal(refusal(named('scanner', { senders: [sender] }), initialState), 'malformed', sender);
+    assert.equal(refusal(named('relay', { byAddress: true }), initialState), 'malformed');
+    assert.equal(
+      refusal(named('relay', { byAddress: true, peers: ['10.0.0.9'] }), initialState),
+      'accepted 1',
+    );
     assert.equal(refusal(add, after(add)), 'already-exists');
   });
 
@@ -98,7 +103,7 @@ describe('a device', () => {
       at,
     };
     const device = after(add, trust);
-    assert.deepEqual(device.status === 'here' && device.certificates, [
+    assert.deepEqual(device.status === 'active' && device.certificates, [
       { by: 'fingerprint', sha256: 'ab'.repeat(32) },
     ]);
     assert.equal(refusal(trust, device), 'accepted 0');

@@ -86,7 +86,7 @@ describe('a delivery report', () => {
     const subject = (change: Partial<Facts>) =>
       firstValue(parsed(report({ languages: ['de'], ...change })).header, 'subject');
     assert.equal(subject({}), 'Nachricht nicht zugestellt: Report');
-    assert.equal(subject({ opened: true }), 'Nachricht nicht zugestellt');
+    assert.equal(subject({ wasDecrypted: true }), 'Nachricht nicht zugestellt');
     assert.equal(subject({ original: null }), 'Nachricht nicht zugestellt');
   });
   it("gives the gateway's own reasons in each language of the report", () => {
@@ -112,7 +112,7 @@ describe('a delivery report', () => {
     assert.match(asCame, /^Subject: Report\r$/m);
     assert.doesNotMatch(asCame, /X-Priority|Content-Type|Sensitivity/);
     assert.equal(
-      part(report({ opened: true }), 2),
+      part(report({ wasDecrypted: true }), 2),
       'Date: Mon, 2 Nov 2026 10:00:00 +0100\r\nMessage-ID: <3@example.com>\r\n',
     );
     assert.equal(parsed(report({ original: null })).children.length, 2);

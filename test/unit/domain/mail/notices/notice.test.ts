@@ -15,16 +15,16 @@ import { sampleNotice } from '#domain/mail/notices/notice-samples.ts';
 import { renderNotice } from '#domain/partners/notices/notice-body.ts';
 import { type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
 import {
+  findNoticeProblems,
   NOTICE_KINDS,
   type NoticeKind,
-  noticeProblems,
   noticeTemplateDecider,
   noticeTemplateSchema,
 } from '#domain/partners/notices/notice-template.ts';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import { findNoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
@@ -132,11 +132,11 @@ describe('an email that the gateway writes', () => {
     const inPdf = { files: [], link: LINK, untilMs, timeZone, address, sender: null, isInPdf: true };
     assert.match(linkedFilesText('en', inPdf), /14 November/, "the same day as on the PDF's last page");
     const recipients = [{ address, outcome: { kind: 'registration', until: untilMs } as const }];
-    const notice = senderNotice({
+    const notice = buildSenderNotice({
       language: 'en',
       subject: '',
       writtenAt: '',
-      stated: null,
+      subjectPasswordProblem: null,
       timeZone,
       recipients,
     });
@@ -170,7 +170,7 @@ describe('an email that the gateway writes', () => {
   });
 
   it('has the logo in a delivery report only if the sender is internal', () => {
-    const report = (toOutside: boolean): string[] =>
+    const report = (isExternalSender: boolean): string[] =>
       typesOf(
         joinBytes(
           buildDsn({
@@ -185,7 +185,7 @@ describe('an email that the gateway writes', () => {
             recipients: [],
             original: null,
             letterhead,
-            toOutside,
+            isExternalSender,
           }),
         ),
       );
@@ -222,7 +222,7 @@ describe('a custom text', () => {
   it('cannot hide a result', () => {
     const { text } = rendered(sample('receipt'), { en: { receipt: { text: 'Hello\n\n{details}' } } });
     assert.match(text, /^Hello\n\nbob@partner.example opened your message/);
-    const problems = noticeProblems(noticeTemplateSchema.parse({ en: { receipt: { text: 'Hello' } } }));
+    const problems = findNoticeProblems(noticeTemplateSchema.parse({ en: { receipt: { text: 'Hello' } } }));
     assert.deepEqual(
       problems.map(({ problem, word }) => [problem, word]),
       [['missing', 'details']],

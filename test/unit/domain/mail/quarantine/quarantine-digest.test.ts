@@ -13,18 +13,21 @@ const set = (time: string): QuarantineDigestState => {
   const setAt = { day: '2026-12-20', time };
   const decision = quarantineDigestDecider.decide(
     { type: 'SetHeldDigest', settings, setAt, at: 1 },
-    quarantineDigestDecider.zero,
+    quarantineDigestDecider.initialState,
   );
   assert.equal(decision.kind, 'accepted');
   return (decision.kind === 'accepted' ? decision.events : []).reduce(
     quarantineDigestDecider.evolve,
-    quarantineDigestDecider.zero,
+    quarantineDigestDecider.initialState,
   );
 };
 
 describe('the daily quarantine digest', () => {
   it('is off until it is configured', () => {
-    assert.equal(isDigestDue(quarantineDigestDecider.zero, { day: '2026-12-21', time: '23:59' }), false);
+    assert.equal(
+      isDigestDue(quarantineDigestDecider.initialState, { day: '2026-12-21', time: '23:59' }),
+      false,
+    );
   });
 
   it('is due from its configured time, on the same day if it was configured earlier', () => {
@@ -35,7 +38,7 @@ describe('the daily quarantine digest', () => {
   });
 
   it('is recorded once a day, even if a second gateway tries', () => {
-    const command = { type: 'TellHeld', day: '2026-12-20', mails: 3, at: 2 } as const;
+    const command = { type: 'RecordDigestSent', day: '2026-12-20', mails: 3, at: 2 } as const;
     const first = quarantineDigestDecider.decide(command, set('07:00'));
     assert.equal(first.kind === 'accepted' && first.events.length, 1);
     const after = (first.kind === 'accepted' ? first.events : []).reduce(
@@ -53,7 +56,10 @@ describe('the daily quarantine digest', () => {
     ]) {
       const setAt = { day: '2026-12-20', time: '07:00' };
       const command = { type: 'SetHeldDigest', settings: wrong, setAt, at: 1 } as const;
-      assert.equal(quarantineDigestDecider.decide(command, quarantineDigestDecider.zero).kind, 'refused');
+      assert.equal(
+        quarantineDigestDecider.decide(command, quarantineDigestDecider.initialState).kind,
+        'refused',
+      );
     }
   });
 });

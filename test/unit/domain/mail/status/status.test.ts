@@ -9,7 +9,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { applyEdits } from '#domain/mail/headers/rewrite.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
-import { hasGatewayStatus, statusEdits } from '#domain/mail/status/status.ts';
+import { buildStatusEdits, hasGatewayStatus } from '#domain/mail/status/status.ts';
 import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
 import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/structure/verdict.ts';
 import de from '#locales/de/status.json' with { type: 'json' };
@@ -52,7 +52,7 @@ async function stamped(
   language: 'en' | 'de' = 'en',
 ): Promise<Buffer> {
   const entity = parsed(bytes);
-  const edits = await statusEdits({
+  const edits = await buildStatusEdits({
     entity,
     verdict: v,
     tagSubject,

@@ -34,25 +34,25 @@ const made = set(10);
 describe('the password of a pair', () => {
   it('is generated for the first PDF', () => {
     given()
-      .when({ type: 'MakePdfPassword', ...facts, at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...facts, at: 10 })
       .records(made);
   });
   it('is generated once: a second attempt with another secret gets the first password', () => {
     const other = { ...facts, secret: { ...secret, nonce: 'AAA' }, spoolId: 'gw2.1.b' };
     given(made)
-      .when({ type: 'MakePdfPassword', ...other, at: 11 })
+      .when({ type: 'EnsurePdfPassword', ...other, at: 11 })
       .recordsNothing();
   });
   it('is regenerated after it has expired or been voided', () => {
     const expiring = set(10, { expiresAt: 20 });
     given(expiring)
-      .when({ type: 'MakePdfPassword', ...facts, at: 19 })
+      .when({ type: 'EnsurePdfPassword', ...facts, at: 19 })
       .recordsNothing();
     given(expiring)
-      .when({ type: 'MakePdfPassword', ...facts, at: 20 })
+      .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
       .records(set(20));
     given(made, { type: 'PdfPasswordVoided', by: 'operator', at: 15 })
-      .when({ type: 'MakePdfPassword', ...facts, at: 20 })
+      .when({ type: 'EnsurePdfPassword', ...facts, at: 20 })
       .records(set(20));
   });
   it('is replaced by one that the sender specifies or the recipient chooses, and earlier ones are kept', () => {
@@ -108,8 +108,8 @@ describe('the password of a pair', () => {
   });
   it('is resent by one gateway when an operator requests it', () => {
     const asked: PdfPairEvent = { type: 'PdfNoticeAsked', at: 30 };
-    given(made).when({ type: 'AskPdfNotice', at: 30 }).records(asked);
-    given(made, asked).when({ type: 'AskPdfNotice', at: 31 }).recordsNothing();
+    given(made).when({ type: 'RequestPdfNotice', at: 30 }).records(asked);
+    given(made, asked).when({ type: 'RequestPdfNotice', at: 31 }).recordsNothing();
     given(made, asked)
       .when({ type: 'RecordPdfNotice', asked: 2, at: 32 })
       .records({ type: 'PdfNoticeSent', asked: 2, at: 32 });
@@ -119,21 +119,21 @@ describe('the password of a pair', () => {
   });
   it('is never resent if the recipient chose it, or if it does not belong to a single sender', () => {
     given(set(10, { origin: 'chosen' }))
-      .when({ type: 'AskPdfNotice', at: 30 })
+      .when({ type: 'RequestPdfNotice', at: 30 })
       .refuses('another-pair');
     given(set(10, { sender: ANY_SENDER }))
-      .when({ type: 'AskPdfNotice', at: 30 })
+      .when({ type: 'RequestPdfNotice', at: 30 })
       .refuses('another-pair');
   });
   it('rejects an invalid email address, another pair and a time in the past', () => {
     given()
-      .when({ type: 'MakePdfPassword', ...facts, recipient: 'bob', at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...facts, recipient: 'bob', at: 10 })
       .refuses('malformed-address');
     given(made)
       .when({ type: 'SetPdfPassword', ...facts, recipient: 'eve@x.example', at: 10 })
       .refuses('another-pair');
     given()
-      .when({ type: 'MakePdfPassword', ...facts, expiresAt: 10, at: 10 })
+      .when({ type: 'EnsurePdfPassword', ...facts, expiresAt: 10, at: 10 })
       .refuses('expired');
   });
   it('has one stream for all spellings', () => {

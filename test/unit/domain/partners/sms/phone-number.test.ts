@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
-import { findNumberSource, recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
+import { findNumberSource, findRecordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
 import { maskPhoneNumber, parsePhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import { type PhoneRecord, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
 import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
@@ -104,7 +104,7 @@ it("uses a sender's number only for the senders who gave it, and an operator's f
   const bob = 'bob@example.org';
   const users = () =>
     [alice, bob, null].filter(
-      (sender) => !recordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),
+      (sender) => !findRecordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),
     );
   give(alice.toLowerCase(), 'first');
   assert.equal(give(bob, 'other'), 'already-known');

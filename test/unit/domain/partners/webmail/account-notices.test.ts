@@ -12,7 +12,7 @@ import {
   newPasswordNotice,
   twoFactorRemovedNotice,
 } from '#domain/partners/webmail/notices.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
 const alice = 'alice@example.org';
@@ -62,9 +62,15 @@ for (const language of LANGUAGES) {
 }
 
 describe('the notice to a sender', () => {
-  const sentPassword = (text: string, isRenewed = false) => ({ kind: 'told', text, isRenewed }) as const;
-  const notice = (recipients: Parameters<typeof senderNotice>[0]['recipients']): string =>
-    senderNotice({ language: 'en', subject: 'Offer', writtenAt: 'today', recipients, stated: null }).text;
+  const sentPassword = (text: string, isRenewed = false) => ({ kind: 'disclosed', text, isRenewed }) as const;
+  const notice = (recipients: Parameters<typeof buildSenderNotice>[0]['recipients']): string =>
+    buildSenderNotice({
+      language: 'en',
+      subject: 'Offer',
+      writtenAt: 'today',
+      recipients,
+      subjectPasswordProblem: null,
+    }).text;
 
   it('distinguishes statements about PDFs from those about mailboxes', () => {
     const both = notice([

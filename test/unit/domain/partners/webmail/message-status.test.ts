@@ -21,14 +21,14 @@ const answer = (server: string, found: 'unread' | 'read' | 'gone') =>
 
 describe('a recall', () => {
   it('is requested once', () => {
-    const command = { type: 'TakeLetterBack', ...facts, servers, at: 1 } as const;
+    const command = { type: 'RecallMessage', ...facts, servers, at: 1 } as const;
     statusSpec.given().when(command).records(recalled);
     statusSpec.given(recalled).when(command).recordsNothing();
   });
 
   it('succeeds only when every server has hidden the message', () => {
     const endOf = (...events: MessageStatusEvent[]) =>
-      statusSpec.given(recalled, ...events).state().recall?.end;
+      statusSpec.given(recalled, ...events).state().recall?.outcome;
     assert.equal(endOf(answer('one', 'unread')), null);
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'unread')), 'unread');
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'gone')), 'unread');
@@ -36,10 +36,10 @@ describe('a recall', () => {
   });
 
   it('reports the message as read if any server has shown it', () => {
-    assert.equal(statusSpec.given(recalled, answer('two', 'read')).state().recall?.end, 'read');
+    assert.equal(statusSpec.given(recalled, answer('two', 'read')).state().recall?.outcome, 'read');
     statusSpec
       .given(recalled, answer('two', 'read'))
-      .when({ type: 'AnswerForLetter', server: 'one', found: 'unread', node: 'b', at: 3 })
+      .when({ type: 'RecordRecallResponse', server: 'one', found: 'unread', node: 'b', at: 3 })
       .recordsNothing();
   });
 });
@@ -111,11 +111,11 @@ describe('combined notifications for several messages', () => {
     at: 100,
   };
   const notify = (item: string, at: number) =>
-    ({ type: 'TellPartner', what: 'letters', item, node: 'b', everyMs: 60, at }) as const;
+    ({ type: 'NotifyRecipient', what: 'letters', item, node: 'b', minIntervalMs: 60, at }) as const;
 
   it('are sent once per period', () => {
     notificationsSpec.given(first).when(notify('two', 159)).recordsNothing();
-    const { type: _, everyMs: __, ...second } = notify('two', 160);
+    const { type: _, minIntervalMs: __, ...second } = notify('two', 160);
     notificationsSpec
       .given(first)
       .when(notify('two', 160))

@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { type RecipientOutcome, senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice, type RecipientOutcome } from '#domain/partners/webmail/sender-notice.ts';
 
 const noticeOf = (
   outcome: RecipientOutcome,
   language: (typeof LANGUAGES)[number] = 'en',
   subject = 'Invoice 4711',
 ) =>
-  senderNotice({
+  buildSenderNotice({
     language,
     subject,
     writtenAt: '18 December 2026 at 11:05',
-    stated: null,
+    subjectPasswordProblem: null,
     recipients: [{ address: 'bo@partner.example', outcome }],
   });
 
@@ -21,7 +21,7 @@ describe('the notice to a sender', () => {
   for (const language of LANGUAGES) {
     it(`names the message and who the notice is from (${language})`, () => {
       const { fromName, subject, text } = noticeOf(
-        { kind: 'pdf', password: { kind: 'told', text: 'k7qm-2xwd', isRenewed: false } },
+        { kind: 'pdf', password: { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } },
         language,
       );
       assert.match(subject, /: Invoice 4711$/);
@@ -38,7 +38,7 @@ describe('the notice to a sender', () => {
   });
 
   it('says that a code opens the message too, and asks for digits without spaces only for a PDF', () => {
-    const password = { kind: 'told', text: '0123456789', isRenewed: false } as const;
+    const password = { kind: 'disclosed', text: '0123456789', isRenewed: false } as const;
     const { text } = noticeOf({ kind: 'webmail', password, codes: ['email'] });
     assert.match(text, /also opens without the password, with a one-time code sent to the recipient’s email/);
     assert.doesNotMatch(text, /SMS|without spaces/);

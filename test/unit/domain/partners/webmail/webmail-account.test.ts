@@ -37,8 +37,8 @@ describe('a webmail account', () => {
     given(opened)
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .records(reset);
-    const { opened: key, password: version, untold } = given(opened, reset).state();
-    assert.deepEqual([key, version, untold], [1, 2, 2]);
+    const { opened: key, password: version, unpublishedVersion } = given(opened, reset).state();
+    assert.deepEqual([key, version, unpublishedVersion], [1, 2, 2]);
     given()
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .refuses('unknown');
@@ -52,7 +52,7 @@ describe('a webmail account', () => {
   it('is recorded in the old schema unless its password is short', () => {
     const schemas = [opened, reset, { ...opened, lock: null }, { ...reset, lock: null }];
     assert.deepEqual(
-      schemas.map((event) => webmailAccountDecider.schemaOf?.(event)),
+      schemas.map((event) => webmailAccountDecider.minSchemaVersion?.(event)),
       [1, 1, 2, 2],
     );
   });
@@ -71,9 +71,14 @@ describe('a webmail account', () => {
     given(opened).when({ type: 'RemoveWebmailSecondStep', at: 35 }).records(removed);
     given(invited).when({ type: 'RemoveWebmailSecondStep', at: 35 }).recordsNothing();
     given().when({ type: 'RemoveWebmailSecondStep', at: 35 }).refuses('unknown');
-    const { secondRemoved, untold, told, password: version } = given(opened, reset, removed).state();
+    const {
+      twoFactorRemovedVersion,
+      unpublishedVersion,
+      publishedVersion,
+      password: version,
+    } = given(opened, reset, removed).state();
     // The user has yet to be notified of the password as well.
-    assert.deepEqual([secondRemoved, untold, told, version], [3, 3, 1, 2]);
+    assert.deepEqual([twoFactorRemovedVersion, unpublishedVersion, publishedVersion, version], [3, 3, 1, 2]);
   });
   it('is passed to the messenger once per password', () => {
     const handed = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;

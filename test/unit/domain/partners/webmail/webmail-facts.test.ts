@@ -9,11 +9,11 @@ import { formatReason } from '#domain/policy/reasons.ts';
 
 const base: Parameters<typeof computeWebmailFacts>[0] = {
   sender: 'alice@example.org',
-  senderIsOurs: true,
+  isSenderInternal: true,
   zone: 'inside',
-  servers: 1,
+  serverCount: 1,
   receivedAt: 100,
-  account: webmailAccountDecider.zero,
+  account: webmailAccountDecider.initialState,
   policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' },
 };
 const refusalReason = (change: Partial<typeof base>): string =>
@@ -26,16 +26,16 @@ describe('a mailbox', () => {
   it('accepts mail from internal users only, and none before webmail is set up', () => {
     for (const change of [
       { zone: 'outside' as const },
-      { senderIsOurs: false },
+      { isSenderInternal: false },
       { sender: null },
-      { servers: 0 },
+      { serverCount: 0 },
       { policy: DEFAULT_WEBMAIL_POLICY },
     ])
       assert.notEqual(refusalReason(change), '', JSON.stringify(change));
   });
   it('is not possible for messages whose invitation expired; later messages send a new invitation', () => {
     const closed = (by: 'gateway' | 'operator') => {
-      return { ...webmailAccountDecider.zero, status: 'closed' as const, closed: { by, at: 100 } };
+      return { ...webmailAccountDecider.initialState, status: 'closed' as const, closed: { by, at: 100 } };
     };
     assert.equal(refusalReason({ account: closed('gateway') }), 'the recipient did not register in time');
     assert.equal(refusalReason({ account: closed('gateway'), receivedAt: 101 }), '');

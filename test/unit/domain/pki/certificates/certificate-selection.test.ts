@@ -24,7 +24,7 @@ const choose = (candidates: readonly Candidate[], at = 50, pathIsGood = (_: Cand
   return {
     inUse: inUse?.id ?? null,
     conflicts: conflicts.map((c) => c.id),
-    unfit: unusable.map((u) => `${u.candidate.id}: ${u.why}`),
+    unfit: unusable.map((u) => `${u.candidate.id}: ${u.reason}`),
   };
 };
 

@@ -10,13 +10,13 @@ const next = { thing: 'receive.tlsCertificate', endsAt: 180 };
 it('is recorded with its new items, and not at all if there are none', () => {
   const notified = { type: 'EndingsTold', things: [first], at: 1 } as const;
   given()
-    .when({ type: 'TellEndings', things: [first], at: 1 })
+    .when({ type: 'RecordExpiryNotices', things: [first], at: 1 })
     .records(notified);
   given(notified)
-    .when({ type: 'TellEndings', things: [first], at: 2 })
+    .when({ type: 'RecordExpiryNotices', things: [first], at: 2 })
     .recordsNothing();
   given(notified)
-    .when({ type: 'TellEndings', things: [first, next], at: 2 })
+    .when({ type: 'RecordExpiryNotices', things: [first, next], at: 2 })
     .records({ type: 'EndingsTold', things: [next], at: 2 });
-  given().when({ type: 'TellEndings', things: [], at: 1 }).recordsNothing();
+  given().when({ type: 'RecordExpiryNotices', things: [], at: 1 }).recordsNothing();
 });

@@ -32,7 +32,7 @@ function after<C, E extends { readonly type: string }, S>(
   decider: Decider<C, E, S, string>,
   ...commands: readonly C[]
 ): [S, number] {
-  let state = decider.zero;
+  let state = decider.initialState;
   let count = 0;
   for (const command of commands) {
     const decision = decider.decide(command, state);
@@ -62,7 +62,9 @@ describe('an external issuer', () => {
   it('needs schema 2 only if older gateways cannot use it', () => {
     const schemaOf = (fields: Partial<SetIssuer>) => {
       const decision = externalIssuersDecider.decide(set(fields), []);
-      return decision.kind === 'accepted' ? externalIssuersDecider.schemaOf?.(decision.events[0]!) : null;
+      return decision.kind === 'accepted'
+        ? externalIssuersDecider.minSchemaVersion?.(decision.events[0]!)
+        : null;
     };
     assert.equal(schemaOf({ product: undefined, group: undefined }), 1);
     assert.equal(schemaOf({ protocol: 'swisssign', product: 'pma-1' }), 2);
@@ -88,7 +90,7 @@ describe('a request to an external issuer', () => {
 
   it('stays pending with the same bytes until there is a response', () => {
     const later = {
-      type: 'PutOffExternalRequest',
+      type: 'DeferExternalRequest',
       askAt: 7,
       why: '',
       resume: 'x',

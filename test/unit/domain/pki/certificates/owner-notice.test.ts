@@ -10,13 +10,13 @@ const late = { ...early, days: 7 };
 it('is recorded once for each stage', () => {
   const notified = { type: 'OwnersTold', things: [early], at: 1 } as const;
   given()
-    .when({ type: 'TellOwners', things: [early], at: 1 })
+    .when({ type: 'RecordOwnerNotices', things: [early], at: 1 })
     .records(notified);
   given(notified)
-    .when({ type: 'TellOwners', things: [early], at: 2 })
+    .when({ type: 'RecordOwnerNotices', things: [early], at: 2 })
     .recordsNothing();
   given(notified)
-    .when({ type: 'TellOwners', things: [late], at: 2 })
+    .when({ type: 'RecordOwnerNotices', things: [late], at: 2 })
     .records({ type: 'OwnersTold', things: [late], at: 2 });
 });
 
@@ -30,6 +30,6 @@ it('is not recorded when it is disabled', () => {
     .when({ value: false, at: 3 })
     .recordsNothing();
   given(off)
-    .when({ type: 'TellOwners', things: [early], at: 2 })
+    .when({ type: 'RecordOwnerNotices', things: [early], at: 2 })
     .recordsNothing();
 });

@@ -21,7 +21,7 @@ const set = (fields: Partial<Set> = {}): Set => ({
 });
 
 function after(...commands: readonly TimeStampCommand[]): TimeStampServers {
-  let state = timeStampDecider.zero;
+  let state = timeStampDecider.initialState;
   for (const command of commands) {
     const decision = timeStampDecider.decide(command, state);
     assert.ok(decision.kind === 'accepted', JSON.stringify(decision));

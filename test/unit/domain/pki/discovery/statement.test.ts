@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { parseStatement, statementBody, withSignatures } from '#domain/pki/discovery/statement.ts';
+import { formatStatementBody, parseStatement, withSignatures } from '#domain/pki/discovery/statement.ts';
 
 const SEED = { seed: 8162, numRuns: 500 };
 const hex = fc
@@ -24,7 +24,7 @@ describe('a domain key statement', () => {
     const signers = fc.array(hex, { maxLength: 7 });
     await fc.assert(
       fc.property(statements, signers, (statement, keys) => {
-        const body = statementBody(statement);
+        const body = formatStatementBody(statement);
         const signatures = [DIGEST, ...keys].map((signer) => ({ signer, value }));
         assert.deepEqual(parseStatement(withSignatures(body, signatures)), {
           ...statement,
@@ -39,7 +39,7 @@ describe('a domain key statement', () => {
   it('never changes its meaning without a change to the signed text', async () => {
     await fc.assert(
       fc.property(statements, fc.nat(), fc.nat(3), fc.string(), (statement, position, removed, inserted) => {
-        const body = statementBody(statement);
+        const body = formatStatementBody(statement);
         const text = signed(body);
         const at = position % (text.length + 1);
         const read = parseStatement(text.slice(0, at) + inserted + text.slice(at + removed));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   type Capability,
-  capabilitiesInUse,
+  getEffectiveCapabilities,
   type PartnerEvent,
   partnerDecider,
 } from '#domain/pki/partners/partner.ts';
@@ -50,8 +50,8 @@ describe('the message format for a partner', () => {
 describe('a partner who supports post-quantum encryption', () => {
   it('still gets what was announced', () => {
     const profile = { ...chosen, profile: 'post-quantum', capabilities: [pss] } as const;
-    const partner = [learnt([gcm], day), profile].reduce(partnerDecider.evolve, partnerDecider.zero);
-    assert.deepEqual(capabilitiesInUse(partner), [pss, gcm]);
+    const partner = [learnt([gcm], day), profile].reduce(partnerDecider.evolve, partnerDecider.initialState);
+    assert.deepEqual(getEffectiveCapabilities(partner), [pss, gcm]);
   });
 });
 
@@ -102,9 +102,9 @@ describe("an operator's profile", () => {
       .recordsNothing();
   });
   it('overrides the announcement until it is removed', () => {
-    assert.deepEqual(capabilitiesInUse(given(learnt([cbc], day), chosen).state()), [gcm]);
+    assert.deepEqual(getEffectiveCapabilities(given(learnt([cbc], day), chosen).state()), [gcm]);
     const back: PartnerEvent = { ...chosen, profile: 'automatic', capabilities: [] };
-    assert.deepEqual(capabilitiesInUse(given(learnt([cbc], day), chosen, back).state()), [cbc]);
+    assert.deepEqual(getEffectiveCapabilities(given(learnt([cbc], day), chosen, back).state()), [cbc]);
   });
   it('has at most as many capabilities as a client would', () => {
     given()
@@ -112,5 +112,5 @@ describe("an operator's profile", () => {
       .refuses('malformed');
   });
   it('nothing is known about an unknown address', () =>
-    assert.equal(capabilitiesInUse(given().state()), null));
+    assert.equal(getEffectiveCapabilities(given().state()), null));
 });

@@ -38,8 +38,8 @@ function createRuleSet(...conditions: object[]): RuleSet {
     passes: [{ actions: [{ do: 'hold' }] }],
   }));
   const read = parseRuleSet({ version: 1, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return read.book;
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return read.ruleSet;
 }
 
 const saw = (when: object): string => {

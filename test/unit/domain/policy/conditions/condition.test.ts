@@ -24,7 +24,7 @@ describe('each kind of condition', () => {
       // A value that the operator must supply is initially empty.
       if (begin === '' || (Array.isArray(begin) && begin.length === 0)) return;
       const rule = { name: 'x', when: { [kind]: begin }, passes: [{ actions: [{ do: 'hold' }] }] };
-      assert.ok('book' in parseRuleSet({ version: 1, rules: [rule] }));
+      assert.ok('ruleSet' in parseRuleSet({ version: 1, rules: [rule] }));
     });
   }
 });

@@ -106,8 +106,8 @@ describe('a list', () => {
     const elsewhere = [{ deliverTo: 'desk@example.org', actions: [{ do: 'nothing' }] }];
     const rules = [{ name: 'desk', when: { recipient: 'list:old' }, passes: elsewhere }];
     const read = parseRuleSet({ version: 1, lists: { old: ['a@example.org', 'b@example.org'] }, rules });
-    assert.ok('book' in read);
-    assert.deepEqual(ruleOnlyRecipients(read.book), ['a@example.org', 'b@example.org']);
+    assert.ok('ruleSet' in read);
+    assert.deepEqual(ruleOnlyRecipients(read.ruleSet), ['a@example.org', 'b@example.org']);
   });
 
   it('with thousands of entries costs no more than one address', () => {

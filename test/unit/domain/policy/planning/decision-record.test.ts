@@ -90,8 +90,8 @@ const ruleSet: fc.Arbitrary<RuleSet> = fc
 
 function createRuleSet(rules: unknown[]): RuleSet {
   const read = parseRuleSet({ version: 1, commands: { secure: 'secure' }, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return read.book;
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return read.ruleSet;
 }
 
 function ruledBy(rules: RuleSet): RuleSetLookup {

@@ -25,8 +25,8 @@ function planned(
   smime = true,
 ): RecipientPlan {
   const read = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...more, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  const ruleSet = compileRuleSet(read.book);
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  const ruleSet = compileRuleSet(read.ruleSet);
   const mail = {
     zone: 'inside',
     sender: 'alice@example.org',

@@ -88,9 +88,9 @@ describe('a rule set that scans', () => {
       rule('Incoming', incoming, { do: 'decrypt' }, { ...scan, infected: 'back-to-sender' }),
       rule('Internal', { direction: 'internal' }, { do: 'nothing' }),
     );
-    assert.ok('book' in parsed, JSON.stringify(parsed));
-    assert.equal(ruleSetSchemaVersion(parsed.book), 7);
-    const [first, second, ...rest] = parsed.doubts.map((doubt) => JSON.stringify(doubt));
+    assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
+    assert.equal(ruleSetSchemaVersion(parsed.ruleSet), 7);
+    const [first, second, ...rest] = parsed.warnings.map((doubt) => JSON.stringify(doubt));
     assert.match(first ?? '', /rules\.1\.passes.*without a virus scan/);
     assert.match(second ?? '', /rules\.2\.passes.*backscatter/);
     assert.deepEqual(rest, []);
@@ -99,6 +99,6 @@ describe('a rule set that scans', () => {
   it('needs an action that says how to deliver', () => {
     assert.ok('problems' in parse(rule('Alone', incoming, scan)));
     assert.ok('problems' in parse(rule('Held', incoming, scan, { do: 'hold' })));
-    assert.ok('book' in parse(rule('Unchanged', incoming, scan, { do: 'nothing' })));
+    assert.ok('ruleSet' in parse(rule('Unchanged', incoming, scan, { do: 'nothing' })));
   });
 });

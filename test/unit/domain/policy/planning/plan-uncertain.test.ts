@@ -14,7 +14,7 @@ import {
 import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { candidateRules } from '#domain/policy/rules/candidate-rules.ts';
+import { findCandidateRules } from '#domain/policy/rules/candidate-rules.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
 import { compileRules, mail, partner } from '../facts.ts';
 
@@ -117,7 +117,7 @@ describe('a user whose directory does not respond', () => {
 
   it('is looked up only if the result matters', () => {
     const sides = (rules: object[]): string[] => [
-      ...candidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
+      ...findCandidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
         .unknownParties,
     ];
     assert.deepEqual(sides(ENCRYPTS), ['sender']);

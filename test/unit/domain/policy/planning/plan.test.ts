@@ -49,8 +49,8 @@ const defaults = compileRuleSet(DEFAULT_RULE_SET);
 
 function compileRules(rules: unknown[], commands = {}) {
   const read = parseRuleSet({ version: 1, commands, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleSet(read.book);
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return compileRuleSet(read.ruleSet);
 }
 
 describe('a reply to a message from the contact page', () => {
@@ -385,7 +385,7 @@ describe('an invalid rule set', () => {
   it('with a condition that can never match gets a warning but is accepted, as in older versions', () => {
     const of = (when: unknown): string => {
       const read = parseRuleSet(rule({ all: [when] }, [{ do: 'hold' }]));
-      return 'book' in read ? read.doubts.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
+      return 'ruleSet' in read ? read.warnings.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
     };
     assert.match(of({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
     assert.match(of({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);

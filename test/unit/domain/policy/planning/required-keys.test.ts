@@ -27,9 +27,9 @@ const partner: RecipientFacts = {
 
 function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> = {}, facts = mail) {
   const read =
-    rules === null ? { book: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
-  assert.ok('book' in read, JSON.stringify(read));
-  return requiredKeys(compileRuleSet(read.book), facts, { ...partner, ...change }, []);
+    rules === null ? { ruleSet: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return requiredKeys(compileRuleSet(read.ruleSet), facts, { ...partner, ...change }, []);
 }
 const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
-import { candidateRules } from '#domain/policy/rules/candidate-rules.ts';
+import { findCandidateRules } from '#domain/policy/rules/candidate-rules.ts';
 import { chooseRule, compileRuleSet, isSkipped } from '#domain/policy/rules/compile.ts';
 import { type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import { compileRules, mail, partner } from '../facts.ts';
@@ -64,8 +64,8 @@ describe('the rules, evaluated for many recipients of one message', () => {
           (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, past),
         );
         assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
-        const alone = candidateRules(compiled, { ...facts }, recipient, past);
-        assert.deepEqual(candidateRules(compiled, facts, recipient, past), alone);
+        const alone = findCandidateRules(compiled, { ...facts }, recipient, past);
+        assert.deepEqual(findCandidateRules(compiled, facts, recipient, past), alone);
       }
     };
     const recipients = fc.array(somebody, { minLength: 6 });
@@ -78,7 +78,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
     const inDoubt = counting();
     for (const recipient of partners) {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
-      assert.equal(candidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
+      assert.equal(findCandidateRules(compiled, inDoubt.facts, recipient, []).rules.length, 1);
     }
     assert.deepEqual([sure.asked.length, inDoubt.asked.length], [ABOUT_HEADER.length, ABOUT_HEADER.length]);
   });

@@ -8,11 +8,12 @@ import { DEFAULT_RULE_SET, defaultRuleSetForFormat } from '#domain/policy/templa
 
 const at = 1_000;
 const saved: RuleSetEvent = { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_SET, at };
-const stateAfter = (...events: RuleSetEvent[]) => events.reduce(ruleSetDecider.evolve, ruleSetDecider.zero);
+const stateAfter = (...events: RuleSetEvent[]) =>
+  events.reduce(ruleSetDecider.evolve, ruleSetDecider.initialState);
 
 describe('the rule set', () => {
   it('is published as the whole draft that was saved', () => {
-    const decision = ruleSetDecider.decide({ type: 'PublishRuleBookDraft', at }, stateAfter(saved));
+    const decision = ruleSetDecider.decide({ type: 'PublishRuleSetDraft', at }, stateAfter(saved));
     assert.deepEqual(decision, {
       kind: 'accepted',
       events: [{ type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at }],
@@ -21,16 +22,13 @@ describe('the rule set', () => {
 
   it('cannot be published without a draft', () => {
     const published: RuleSetEvent = { type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at };
-    const decision = ruleSetDecider.decide(
-      { type: 'PublishRuleBookDraft', at },
-      stateAfter(saved, published),
-    );
+    const decision = ruleSetDecider.decide({ type: 'PublishRuleSetDraft', at }, stateAfter(saved, published));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'no-draft' });
   });
 
   it('is never saved if it is invalid', () => {
     const book = { version: 1, commands: {}, rules: [{ name: '' }] } as unknown as RuleSet;
-    const decision = ruleSetDecider.decide({ type: 'SaveRuleBookDraft', book, at }, stateAfter());
+    const decision = ruleSetDecider.decide({ type: 'SaveRuleSetDraft', book, at }, stateAfter());
     assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
   });
 
@@ -39,12 +37,12 @@ describe('the rule set', () => {
     const book = { ...DEFAULT_RULE_SET, rules: [{ ...rule!, when: { sender: 'Jo Doe' } }, ...rules] };
     const old = stateAfter({ type: 'RuleBookDraftSaved', book, at });
     assert.deepEqual(old.draft?.book, book);
-    const decision = ruleSetDecider.decide({ type: 'PublishRuleBookDraft', at }, old);
+    const decision = ruleSetDecider.decide({ type: 'PublishRuleSetDraft', at }, old);
     assert.deepEqual(decision, { kind: 'accepted', events: [{ type: 'RuleBookPublished', book, at }] });
   });
 
   it('records nothing when there is no draft to discard', () => {
-    const decision = ruleSetDecider.decide({ type: 'DiscardRuleBookDraft', at }, stateAfter());
+    const decision = ruleSetDecider.decide({ type: 'DiscardRuleSetDraft', at }, stateAfter());
     assert.deepEqual(decision, { kind: 'accepted', events: [] });
   });
 
@@ -52,7 +50,7 @@ describe('the rule set', () => {
     const schemaOf = (book: RuleSet): number =>
       encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
     const older = defaultRuleSetForFormat(2);
-    assert.ok('book' in parseRuleSet(older));
+    assert.ok('ruleSet' in parseRuleSet(older));
     assert.deepEqual([schemaOf(DEFAULT_RULE_SET), schemaOf(older)], [2, 1]);
     assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
     // The same words inside user-supplied text do not count.

@@ -58,6 +58,6 @@ describe('linkFiles', () => {
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],
     });
-    assert.equal('book' in read && ruleSetSchemaVersion(read.book), 3);
+    assert.equal('ruleSet' in read && ruleSetSchemaVersion(read.ruleSet), 3);
   });
 });

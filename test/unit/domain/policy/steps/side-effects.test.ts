@@ -51,8 +51,8 @@ const others = new Map(
 
 const createRuleSet = (...passes: unknown[]) => {
   const read = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
-  assert.ok('book' in read, JSON.stringify(read));
-  return compileRuleSet(read.book);
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return compileRuleSet(read.ruleSet);
 };
 const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
   planRecipient(createRuleSet(...passes), { ...mail, ...m }, recipient, [], others);

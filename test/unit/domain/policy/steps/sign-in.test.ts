@@ -8,7 +8,7 @@ import { requiredDirectoryLookups } from '#domain/policy/planning/directory-look
 import { planRecipient } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
-import { mailboxSignIn } from '#domain/policy/steps/sign-in.ts';
+import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { compileRules, mail, partner, ruleProblems } from '../facts.ts';
 
 const large = { ...mail, filesBytes: 30_000_000 };
@@ -37,9 +37,11 @@ const plan = (sms: RecipientFacts['sms'], ...actions: object[]) =>
 describe('signIn', () => {
   it('keeps the possible methods, strongest first, and says why SMS is dropped', () => {
     const all = encrypt(['email', 'sms', 'password']);
-    assert.deepEqual(plan('possible', all).copies.map(mailboxSignIn), [['password', 'sms', 'email']]);
+    assert.deepEqual(plan('possible', all).copies.map(getMailboxSignInMethods), [
+      ['password', 'sms', 'email'],
+    ]);
     const { copies, reasons } = plan('no-number', all);
-    assert.deepEqual(copies.map(mailboxSignIn), [['password', 'email']]);
+    assert.deepEqual(copies.map(getMailboxSignInMethods), [['password', 'email']]);
     assert.deepEqual(reasons.slice(-2).map(formatReason), [
       'no sign-in by SMS: no mobile number is known for the recipient',
       'sign-in: password, code by email',
@@ -76,7 +78,7 @@ describe('signIn', () => {
   it('is separate for linked files, and does not apply to S/MIME', () => {
     const [copy] = plan('possible', encrypt(['email'], { methods: ['smime'] }), link(['sms'])).copies;
     assert.equal(copy?.protection.signIn, undefined);
-    assert.deepEqual(mailboxSignIn(copy!), ['sms']);
+    assert.deepEqual(getMailboxSignInMethods(copy!), ['sms']);
     assert.equal(plan('no-number', link(['sms'])).copies[0]?.linksFiles, undefined);
   });
 

@@ -80,7 +80,7 @@ describe('the ready-made content rules', () => {
     const starters = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
     for (const starter of [DEFAULT_RULE_SET, ...starters]) {
       const ruleSet = CONTENT_TEMPLATES.reduce((so, template) => withContentTemplate(so, template)!, starter);
-      assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
+      assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
       assert.deepEqual(
         ruleSet.rules.filter(({ monitor }) => !monitor),
         starter.rules,

@@ -14,7 +14,7 @@ const withSecureRuleChanged = (change: Partial<Rule>): RuleSet => ({
 });
 
 it('adds four valid rules that cause no warning and never send unencrypted', () => {
-  assert.deepEqual(parseRuleSet(DEMO), { book: DEMO, doubts: [] });
+  assert.deepEqual(parseRuleSet(DEMO), { ruleSet: DEMO, warnings: [] });
   const added = DEMO.rules.filter(isDemoRule);
   assert.equal(added.length, 4);
   assert.ok(added.every(isProtective));

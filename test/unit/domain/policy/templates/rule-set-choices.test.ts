@@ -42,7 +42,7 @@ it('writes a complete rule set without warnings for every combination', () => {
     for (const otherMail of OTHER_MAIL_CHOICES)
       for (const trigger of triggers) {
         const ruleSet = chosen({ withoutKey, otherMail, ...trigger });
-        assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
+        assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
         assert.deepEqual(
           [findWeakenedRules(ruleSet), coverageGaps(ruleSet), lacksConversationRule(ruleSet)],
           [[], [], false],

@@ -59,7 +59,7 @@ describe('the ready-made rule sets', () => {
       '{secrue} {scure} {SEKURE} {encyrpt} {encrypted} {encryption} {secure!} {secure] [secure} {sihcer}';
     for (const name of RULE_SET_TEMPLATES) {
       const ruleSet = ruleSetTemplate(name, ['ceo@example.org']);
-      assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
+      assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
       for (const typo of [...typos.split(' '), '{secure mail}'])
         assert.equal(outcome(`${typo} Results`, ruleSet), 'mistyped-command', `${name}: ${typo}`);
     }

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
-import { changesBetween } from '#node/admin/audit/past-state.ts';
+import { getChangesBetween } from '#node/admin/audit/past-state.ts';
 import { STATE_SECTIONS } from '#projections/gateway-state.ts';
 import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
 
@@ -69,7 +69,7 @@ describe('the diff between two points in time', () => {
     const sections = new Set<string>();
     const fold = new LogFold(log);
     for (const { position, kind, stream } of events) {
-      const changes = await changesBetween(fold, { position: position - 1n }, { position });
+      const changes = await getChangesBetween(fold, { position: position - 1n }, { position });
       if (changes.differences.length === 0) unseen.push(`${kind} of ${stream}`);
       for (const { section, id, events: causes } of changes.differences) {
         sections.add(section);

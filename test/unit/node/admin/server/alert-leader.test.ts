@@ -12,8 +12,8 @@ it('is the reachable gateway with the lowest ID', async () => {
     const probes = ['a', 'b', 'c', 'd', 'e']
       .filter((node) => node !== self)
       .map((node) => {
-        const responds = reachable.includes(node);
-        return { node, responds, clockOffsetMs: null, report: responds ? report : null };
+        const isResponsive = reachable.includes(node);
+        return { node, isResponsive, clockOffsetMs: null, report: isResponsive ? report : null };
       });
     const view = async () => ({ mode: 'voter', self, quorum: false }) as ClusterView;
     return isAlertLeader(

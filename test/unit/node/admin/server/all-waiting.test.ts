@@ -13,7 +13,7 @@ import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts'
 import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { buildQueuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -45,7 +45,7 @@ function gateway(mails: number[]): LocalQueue {
     recipients: [{ address: to, state: 'waiting' }],
   }));
   writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
-  const held = (): QuarantineRow[] =>
+  const listQuarantined = (): QuarantineRow[] =>
     mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
       ...mail,
       holdId: mail.spoolId,
@@ -56,9 +56,9 @@ function gateway(mails: number[]): LocalQueue {
       rule: 'Look',
       kind: 'rule',
     }));
-  const lists: Pick<LocalQueue, 'held' | 'queued'> = {
-    held,
-    queued: async (asked) => buildQueuedList(listQueue(layout), asked),
+  const lists: Pick<LocalQueue, 'listQuarantined' | 'listQueued'> = {
+    listQuarantined,
+    listQueued: async (asked) => buildQueuedList(listQueue(layout), asked),
   };
   return lists as LocalQueue;
 }
@@ -68,7 +68,7 @@ type Answers = (question: string) => Promise<string | null>;
 const current =
   (own: LocalQueue): Answers =>
   async (text) =>
-    JSON.stringify(await peerRequestTable(queueHandlers(own))(JSON.parse(text)));
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text)));
 
 /** An earlier version rejects unknown parameters, and its responses have no `next`. */
 const earlier =
@@ -76,7 +76,7 @@ const earlier =
   async (text) => {
     const { question } = JSON.parse(text);
     if ('order' in question || 'after' in question || question.limit > 500) return null;
-    const answer = await peerRequestTable(queueHandlers(own))(JSON.parse(text));
+    const answer = await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text));
     return JSON.stringify(answer, (name, value) =>
       /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
     );

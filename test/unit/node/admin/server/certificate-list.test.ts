@@ -38,8 +38,8 @@ describe('the certificate list', () => {
       nowMs: 1000,
       isTrustedAuthority: () => assert.fail(),
       isPinned: () => false,
-      isListed: () => assert.fail(),
-      undecided: new Set(),
+      isListedInDirectory: () => assert.fail(),
+      undecidedIds: new Set(),
     });
   };
 
@@ -75,8 +75,8 @@ describe('the certificate list', () => {
       nowMs: 1000,
       isTrustedAuthority: () => assert.fail(),
       isPinned: () => false,
-      isListed: () => assert.fail(),
-      undecided: new Set<string>(),
+      isListedInDirectory: () => assert.fail(),
+      undecidedIds: new Set<string>(),
     };
     const [row] = (await listCertificates(parts, request, { validator: revoked as never, ...rows })).rows;
     assert.deepEqual([row?.revoked, row?.usable], [true, false]);

@@ -94,9 +94,9 @@ describe('the member rows', () => {
   it('show whether the others respond when there is no quorum, and why one accepts no mail', () => {
     const report = { hasQuorum: false, isDiskFull: true, runLevel: 'running' } as const;
     const facts = { view, log: { ...log, obstacle: 'no-quorum' }, engine: [] } as const;
-    const silent = rowsOf(facts, [{ node: 'b', responds: false, clockOffsetMs: null, report: null }]);
+    const silent = rowsOf(facts, [{ node: 'b', isResponsive: false, clockOffsetMs: null, report: null }]);
     assert.deepEqual(there(silent), [true, false, null]);
-    const [, full] = rowsOf(facts, [{ node: 'b', responds: true, clockOffsetMs: 7, report }]);
+    const [, full] = rowsOf(facts, [{ node: 'b', isResponsive: true, clockOffsetMs: 7, report }]);
     assert.deepEqual([full?.alive, full?.refusal, full?.clockOffsetMs], [true, 'disk-full', 7]);
   });
 });

@@ -21,7 +21,7 @@ it('the log line of a delivery attempt has a code only where a server replied', 
       tls: null,
       attempts: 1,
     });
-    assert.deepEqual(countLine('send', line, () => false)?.logEntry?.facts, {
+    assert.deepEqual(countLine('send', line, () => false)?.logEntry?.fields, {
       spoolId: 't',
       queueId: 'q',
       code,

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { z } from 'zod';
 import {
+  createPeerRequestDispatcher,
   definePeerRequest,
   peerHandler,
-  peerRequestTable,
   sendRequest,
 } from '#node/admin/server/api/gateway-requests.ts';
 
@@ -14,22 +14,25 @@ const DOUBLE = definePeerRequest(
   z.object({ doubled: z.int() }),
 );
 const handler = peerHandler(DOUBLE, ({ value }) => ({ doubled: 2 * value }));
-const serve = peerRequestTable([handler]);
+const serve = createPeerRequestDispatcher([handler]);
 
 describe('a request between admin servers', () => {
   it('has the format that earlier releases use', async () => {
     const sent: string[] = [];
-    async function waiting(_node: string, text: string): Promise<string> {
+    async function adminRequest(_node: string, text: string): Promise<string> {
       sent.push(text);
       return JSON.stringify(await serve(JSON.parse(text)));
     }
-    assert.deepEqual(await sendRequest({ waiting }, 'b', DOUBLE, { value: 2 }), { doubled: 4 });
+    assert.deepEqual(await sendRequest({ adminRequest }, 'b', DOUBLE, { value: 2 }), { doubled: 4 });
     assert.deepEqual(sent, ['{"ask":"double","value":2}']);
   });
 
   it('yields null for a missing or invalid response', async () => {
     for (const response of [null, 'not JSON', '{"doubled":"four"}'])
-      assert.equal(await sendRequest({ waiting: async () => response }, 'b', DOUBLE, { value: 2 }), null);
+      assert.equal(
+        await sendRequest({ adminRequest: async () => response }, 'b', DOUBLE, { value: 2 }),
+        null,
+      );
   });
 
   it('is rejected if it is unknown or invalid', async () => {
@@ -47,6 +50,6 @@ describe('a request between admin servers', () => {
   });
 
   it('cannot have two handlers', () => {
-    assert.throws(() => peerRequestTable([handler, handler]), /two handlers/);
+    assert.throws(() => createPeerRequestDispatcher([handler, handler]), /two handlers/);
   });
 });

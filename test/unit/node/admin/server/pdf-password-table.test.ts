@@ -23,7 +23,10 @@ it('reads tables that Excel saved as Windows-1252, and marks the passwords that 
   const ansi = (text: string): Buffer => Buffer.from(text, 'latin1');
   const text = 'Empfänger;Kennwort\r\na@p.example;Grüße\x80\r\nb@p.example;secret\r\n';
   assert.deepEqual(
-    parsePdfPasswordTable(ansi(text)).map(({ password, isAssumed }) => [password, isAssumed]),
+    parsePdfPasswordTable(ansi(text)).map(({ password, hasGuessedEncoding }) => [
+      password,
+      hasGuessedEncoding,
+    ]),
     [
       ['Grüße€', true],
       ['secret', false],

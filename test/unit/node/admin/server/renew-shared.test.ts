@@ -60,7 +60,7 @@ async function pair() {
           }) as SharedCertificate,
       },
       isRenewalAdvised: async (_, chain) => chain === state.advised,
-      order() {
+      orderCertificate() {
         state.orders.push(name);
         return order();
       },

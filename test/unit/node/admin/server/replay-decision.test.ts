@@ -18,8 +18,8 @@ const parsed = parseRuleSet({
   version: 1,
   rules: [{ name: 'All', when: { all: [] }, passes: [{ actions }] }],
 });
-assert.ok('book' in parsed);
-const { book } = parsed;
+assert.ok('ruleSet' in parsed);
+const { ruleSet } = parsed;
 const ruleSetRef = { organisation: 'first', position: '1' };
 const recipient = {
   ...partner,
@@ -27,14 +27,14 @@ const recipient = {
   impossibleBecause: { smime: 'no certificate known', openpgp: 'no key known', pdf: '' },
 };
 const facts = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
-const { view, plans } = decideAndRecord(() => compileRuleSet(book), facts, []);
+const { view, plans } = decideAndRecord(() => compileRuleSet(ruleSet), facts, []);
 const plan = plans[0]!;
 
 function differences(recorded: RecipientPlan, trace: Pick<TracedDecision, 'reasons' | 'reasonCodes'>) {
   const record = { spoolId: 'a', atMs: 1, position: '1', words: 1, ruleBooks: [ruleSetRef] };
   const line = serialiseDecision({ ...record, view, plans: [recorded] });
   const traced = [{ recipient: recipient.address, rule: 'All', ruleBook: ruleSetRef, ...trace }];
-  const [replayed] = replayDecision(parseDecision(line), new Map([['1', book]]), traced);
+  const [replayed] = replayDecision(parseDecision(line), new Map([['1', ruleSet]]), traced);
   return replayed?.differences.map(({ what }) => what);
 }
 

@@ -6,9 +6,9 @@ import { settingsFromAnswers } from '#node/admin/features/system/setup/answer-se
 import { createFinding, type Finding } from '#node/admin/features/system/setup/findings.ts';
 import {
   ENTRY_NAMES,
+  getManagingRole,
   isHarmless,
   isShareable,
-  managingRole,
 } from '#node/platform/config/declared-settings.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 
@@ -16,7 +16,7 @@ const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
   it('each have a description in the admin UI', () => {
-    for (const name of ENTRY_NAMES.filter(managingRole))
+    for (const name of ENTRY_NAMES.filter(getManagingRole))
       assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
   });
 
@@ -34,7 +34,11 @@ describe('the entries that operators may change', () => {
       'tryOut',
     ]) {
       assert.ok(ENTRY_NAMES.includes(name), name);
-      assert.deepEqual([managingRole(name), isShareable(name), isHarmless(name)], [null, false, false], name);
+      assert.deepEqual(
+        [getManagingRole(name), isShareable(name), isHarmless(name)],
+        [null, false, false],
+        name,
+      );
     }
   });
 

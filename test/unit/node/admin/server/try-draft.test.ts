@@ -29,8 +29,8 @@ function createRuleSet(...actions: object[]): RuleSet {
     version: 1,
     rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
   });
-  assert.ok('book' in read, JSON.stringify(read));
-  return read.book;
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return read.ruleSet;
 }
 
 function trialResult(
@@ -54,7 +54,7 @@ function trialResult(
   const view = {
     mail,
     recipients: [{ ...recipient, impossibleBecause: {}, tls: { level: 'dane', cause: '' } }],
-    others: [],
+    excludedOrganisations: [],
     past: [],
     isPortalCopy: false,
     wordsGiven: [],
@@ -67,7 +67,14 @@ function trialResult(
     ruleBooks: ruleSets,
     ...decideAndRecord(() => compiled, view, []),
   });
-  const trier = createDraftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0, ...trial });
+  const trier = createDraftEvaluator({
+    published,
+    draft,
+    excludedOrganisations: [],
+    mailsMax: 10,
+    sinceMs: 0,
+    ...trial,
+  });
   trier.add(line);
   return trier.result();
 }
@@ -114,9 +121,9 @@ it('examines and counts only the messages that the rule set governs', () => {
     const { mails, changed } = trialResult('inside', createRuleSet({ do: 'nothing' }), undefined, trial);
     return [mails.length, changed.length];
   };
-  assert.deepEqual(counts({ organisation: 'first', others: ['first'] }), [1, 1]);
+  assert.deepEqual(counts({ organisation: 'first', excludedOrganisations: ['first'] }), [1, 1]);
   assert.deepEqual(counts({ organisation: 'town' }), [0, 0]);
-  assert.deepEqual(counts({ others: ['first'] }), [0, 0]);
+  assert.deepEqual(counts({ excludedOrganisations: ['first'] }), [0, 0]);
 });
 
 it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
@@ -146,7 +153,7 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
   const trier = createDraftEvaluator({
     published: createRuleSet(encrypt),
     draft: ruleSet,
-    others: [],
+    excludedOrganisations: [],
     mailsMax: 10,
     sinceMs: 0,
   });
@@ -161,10 +168,10 @@ it('does not report a message as quarantined just because its sender needed no d
     version: 1,
     rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
   });
-  assert.ok('book' in draft, JSON.stringify(draft));
+  assert.ok('ruleSet' in draft, JSON.stringify(draft));
   const asked = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
   const found = (because: 'not-asked' | 'silent') =>
-    trialResult('inside', draft.book, { attributes: {}, groups: [], unknown: { ...asked, because } });
+    trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...asked, because } });
   const { changed, unknown } = found('not-asked');
   assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['*people']]);
   assert.equal(found('silent').changes[0]?.effect, 'held');

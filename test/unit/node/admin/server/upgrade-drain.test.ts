@@ -14,9 +14,9 @@ import {
 } from '#domain/cluster/upgrade.ts';
 import {
   createDrainStep,
-  type DrainDeps,
   endOwnDrain,
   gatewayActor,
+  type UpgradeDrainDeps,
 } from '#node/admin/features/system/upgrade/upgrade-drain.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -48,7 +48,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     log: pino({ level: 'silent' }),
     ledger: { ...cluster.ledger, head: async () => ({}) },
     others: { drain: async () => ({ draining: true, left: 0 }) },
-  } as unknown as DrainDeps;
+  } as unknown as UpgradeDrainDeps;
   const record = (command: UpgradeCommand) =>
     perform(parts, upgradeDecider, UPGRADE_STREAM, command, gatewayActor(parts, 'b'));
   await record({

@@ -23,9 +23,12 @@ it('has one holder, is only read while it is held, and is taken over from a non-
   const a = leaseOf('a');
   const b = leaseOf('b');
   await Promise.all([a.start(), b.start()]);
-  assert.deepEqual(await Promise.all([a.leads('crl'), b.leads('crl'), a.leads('crl')]), [true, false, true]);
+  assert.deepEqual(
+    await Promise.all([a.acquireJobLock('crl'), b.acquireJobLock('crl'), a.acquireJobLock('crl')]),
+    [true, false, true],
+  );
   writing = 0;
-  assert.deepEqual([await a.leads('crl'), await b.leads('crl'), writing], [true, false, 0]);
+  assert.deepEqual([await a.acquireJobLock('crl'), await b.acquireJobLock('crl'), writing], [true, false, 0]);
   members.delete('a');
-  assert.deepEqual([await b.leads('crl'), await a.leads('crl')], [true, false]);
+  assert.deepEqual([await b.acquireJobLock('crl'), await a.acquireJobLock('crl')], [true, false]);
 });

@@ -19,7 +19,7 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
   const ledger = memoryLedger();
   const commands: KeyStoreCommand[] = [
     {
-      type: 'TellToken',
+      type: 'PublishToken',
       node: 'gateway-1',
       token: 'pkcs11:token=1',
       wrappingKey: 'a2V5',

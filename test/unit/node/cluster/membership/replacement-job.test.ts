@@ -65,7 +65,7 @@ const createJob = (node = 'a', observe = async () => seen): ReplacementJob =>
       },
     },
     observeCluster: observe,
-    async leads(job) {
+    async isLeader(job) {
       if (!locks.has(job)) locks.set(job, node);
       return locks.get(job) === node;
     },

@@ -81,10 +81,10 @@ describe('the file of a discarded copy', () => {
 describe('the file of a finished original', () => {
   it('becomes a spare of the spool after a sync, unless it may still be read', async () => {
     const layout = dataLayout(folder);
-    const { spoolKept, spoolSpare } = layout;
-    mkdirSync(spoolKept, { recursive: true });
+    const { spoolRetained, spoolSpare } = layout;
+    mkdirSync(spoolRetained, { recursive: true });
     for (const name of ['done.sgf', 'read.sgf', 'open.sgf', '7.tmp'])
-      writeFileSync(join(spoolKept, name), name);
+      writeFileSync(join(spoolRetained, name), name);
     const kept = createRetainedOriginals(layout, pino({ level: 'silent' }));
     kept.release('done', false);
     kept.release('read', true);
@@ -92,6 +92,6 @@ describe('the file of a finished original', () => {
     assert.deepEqual(readdirSync(spoolSpare), []);
     await kept.stop();
     const spares = readdirSync(spoolSpare).map((name) => readFileSync(join(spoolSpare, name), 'utf8'));
-    assert.deepEqual([readdirSync(spoolKept), spares], [['open.sgf'], ['done.sgf']]);
+    assert.deepEqual([readdirSync(spoolRetained), spares], [['open.sgf'], ['done.sgf']]);
   });
 });

@@ -59,8 +59,12 @@ describe('a copy that is to be discarded', () => {
       registry,
       notifier: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
       originals: { release: () => assert.fail('not done') },
-      copies: {} as Copier,
-      ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain: async () => {} }),
+      copier: {} as Copier,
+      ownSpool: () => ({
+        isDropped: () => false,
+        isInDoubt: () => false,
+        removeDroppedRemnants: async () => {},
+      }),
       drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       isUnclaimed: () => false,
@@ -90,17 +94,17 @@ describe('a message that finishes during the comparison', () => {
     const registry = new MessageRegistry(nowNs);
     registry.register(ID, 'b');
     /** Runs just after the first scan. */
-    async function dropAgain(): Promise<void> {
+    async function removeDroppedRemnants(): Promise<void> {
       rmSync(path);
-      reconcile.done(ID);
+      reconcile.onMessageDone(ID);
     }
     const reconcile: CopyReconciler = new CopyReconciler({
       layout,
       registry,
       notifier: { isDiscarding: () => false, discard() {} } as unknown as HolderNotifier,
       originals: { release() {} },
-      copies: {} as Copier,
-      ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain }),
+      copier: {} as Copier,
+      ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, removeDroppedRemnants }),
       drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       isUnclaimed: () => false,
@@ -223,15 +227,15 @@ describe('a kept original that the registry does not know', () => {
       async (t) => {
         const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-copies-')));
         t.after(() => rmSync(layout.root, { recursive: true }));
-        mkdirSync(layout.spoolKept, { recursive: true });
-        writeFileSync(join(layout.spoolKept, `${ID}.sgf`), 'mail');
+        mkdirSync(layout.spoolRetained, { recursive: true });
+        writeFileSync(join(layout.spoolRetained, `${ID}.sgf`), 'mail');
         const nowNs = (): bigint => process.hrtime.bigint();
         const removed: string[] = [];
         const reconcile = new CopyReconciler({
           layout,
           registry: new MessageRegistry(nowNs),
           originals: { release: (id: string) => removed.push(id) },
-          ownSpool: () => ({ dropAgain: async () => {} }),
+          ownSpool: () => ({ removeDroppedRemnants: async () => {} }),
           view: () => null,
           nowNs,
         } as unknown as CopyReconcilerPorts);

@@ -296,7 +296,7 @@ describe('inspecting a message', () => {
     const timeouts: number[] = [];
     const slow: DocumentPort = async ({ timeoutMs, limits }) => {
       timeouts.push(timeoutMs);
-      return { unreadable: [], left: limits, tookMs: timeoutMs };
+      return { unreadable: [], remainingLimits: limits, tookMs: timeoutMs };
     };
     const message = withFiles(...Array.from({ length: 5 }, () => file('a.pdf', '%PDF-1.7')));
     assert.deepEqual(await findings(message, slow), ['attachments too-large']);

@@ -12,7 +12,7 @@ it('counts an attached Outlook message as protected if the reader gives up', asy
   assert.ok(parsed.kind === 'continue');
   const keys = await readOutlookThreadKeys(octets, parsed.mail, async ({ limits }) => ({
     unreadable: ['too-large'],
-    left: limits,
+    remainingLimits: limits,
     tookMs: 1,
   }));
   const ports = { conversations: { find: async () => [0] } };

@@ -5,12 +5,12 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import {
   checkVersionAvailable,
-  commonVersions,
   describeObstacle,
   type GatewayFacts,
-  outdatedGateways,
+  getUpgradeOrder,
+  listCommonVersions,
+  listOutdatedGateways,
   type Survey,
-  upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob, type UpgradeJobPorts } from '#node/host/upgrade/upgrade-job.ts';
@@ -57,8 +57,8 @@ const surveyOf = (all: readonly FakeGateway[]): Survey => ({
     alive: isUp,
     facts: isUp && role !== 'witness' ? facts : null,
   })),
-  busy: '',
-  hasDeparture: all.some(({ facts }) => facts.isDrained),
+  pendingOperation: '',
+  hasDrainedMember: all.some(({ facts }) => facts.isDrained),
 });
 
 function upgrading(t: TestContext, ...all: FakeGateway[]) {
@@ -78,11 +78,17 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
     nowMs: Date.now,
     installer: {
       isAvailable: () => true,
-      offers: async () => [],
-      last: async () => gateway.last,
+      listVersions: async () => [],
+      getLastInstallation: async () => gateway.last,
       async install(version) {
         acts.push(`${gateway.name} installs`);
-        gateway.last = { version, begunAtMs: Date.now(), end: 'done', problem: '', ...gateway.installs() };
+        gateway.last = {
+          version,
+          startedAtMs: Date.now(),
+          status: 'done',
+          problem: '',
+          ...gateway.installs(),
+        };
       },
     },
     survey: async () => surveyOf(all),
@@ -95,7 +101,7 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
       gateway.facts.acceptsMail || gateway.facts.isDrained ? '' : 'it accepts no mail',
     isResponding: async (node) => all.some(({ name, isUp }) => name === node && isUp),
   });
-  const gateways = upgradeOrder(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
+  const gateways = getUpgradeOrder(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
   void record({
     type: 'BeginUpgrade',
     version: '2.0',
@@ -160,7 +166,7 @@ describe('the turns of an upgrade', () => {
 
   it("stop with apt's error message, and retry on request", async (t) => {
     const [a, b] = two();
-    a.installs = () => ({ end: 'failed', problem: 'no room' });
+    a.installs = () => ({ status: 'failed', problem: 'no room' });
     const { acts, after, goOn } = upgrading(t, a, b);
     assert.equal(await after(), 'stopped a install apt has failed: no room');
     assert.deepEqual(acts, ['a hand-over', 'a installs']);
@@ -254,7 +260,7 @@ describe('the turns of an upgrade', () => {
   it('name a gateway that joined with an older version, but none that is ahead or unresponsive', () => {
     const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
     const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
-    assert.deepEqual(outdatedGateways(gateways, '1.10.0'), ['b']);
+    assert.deepEqual(listOutdatedGateways(gateways, '1.10.0'), ['b']);
   });
 
   it('place a prerelease between earlier releases and its own, in both notations', () => {
@@ -270,14 +276,14 @@ describe('the turns of an upgrade', () => {
     ];
     const gateways = ascending.map((version) => ({ name: version, version }));
     for (const [index, version] of ascending.entries())
-      assert.deepEqual(outdatedGateways(gateways, version), ascending.slice(0, index));
-    assert.deepEqual(outdatedGateways(gateways, '1.0.0-dev'), ascending.slice(0, 2));
+      assert.deepEqual(listOutdatedGateways(gateways, version), ascending.slice(0, index));
+    assert.deepEqual(listOutdatedGateways(gateways, '1.0.0-dev'), ascending.slice(0, 2));
   });
 
   it('are offered with the newest version last, even if a gateway is ahead', () => {
     const [a, b] = two();
     Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
     b.facts.offers = ['1.5', '2.0', '3.0'];
-    assert.deepEqual(commonVersions(surveyOf([a, b])), ['2.0', '3.0']);
+    assert.deepEqual(listCommonVersions(surveyOf([a, b])), ['2.0', '3.0']);
   });
 });

@@ -5,7 +5,7 @@ import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notices/notice.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
-import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import { summarise } from '#node/mail/demo/summarise.ts';
 
 const LETTERHEAD: Letterhead = {
@@ -33,13 +33,13 @@ for (const language of LANGUAGES) {
     ] as const;
     const recipients = passwords.map(({ recipient, method, password }) => ({
       address: recipient,
-      outcome: { kind: method, password: { kind: 'told', text: password, isRenewed: false } } as const,
+      outcome: { kind: method, password: { kind: 'disclosed', text: password, isRenewed: false } } as const,
     }));
-    const content = senderNotice({
+    const content = buildSenderNotice({
       language,
       subject: 'Results',
       writtenAt: 'today',
-      stated: null,
+      subjectPasswordProblem: null,
       recipients,
     });
     const summary = summaryOf(language, 'acknowledge', content);

@@ -7,7 +7,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { answerChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
+import { respondToChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
 
 it('the header is read once, not once for each of a thousand recipients', async () => {
   const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);
@@ -29,7 +29,7 @@ it('the header is read once, not once for each of a thousand recipients', async 
     versions: new Map(recipients.map((recipient) => [recipient, version])),
   } as unknown as DecryptedMail;
   const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
-  const { notices } = await answerChallenge(mail, plans, {} as PipelinePorts);
+  const { notices } = await respondToChallenge(mail, plans, {} as PipelinePorts);
   assert.deepEqual(notices, []);
   assert.ok(looks < 10, `${looks} times`);
 });

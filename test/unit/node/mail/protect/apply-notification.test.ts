@@ -4,7 +4,7 @@ import { it, mock } from 'node:test';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
-import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
+import { createNotificationHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
@@ -21,7 +21,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
   );
   const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
   const emails: SystemMail[] = [];
-  const handle = createNoteHandler({
+  const handle = createNotificationHandler({
     node: 'gateway-1',
     hostname: 'gateway.example.org',
     nowMs: () => atMs,

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import type { Protector } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import { withCloudSizeLimit } from '#node/mail/protect/pipeline/protect/protect.ts';
 
 const MEGABYTE = 1024 * 1024;
 const done = { pieces: [], sevenBit: true };
 const protector: Protector = async () => done;
-const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as Version;
+const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
 const group = {
   recipients: [{ address: 'bob@partner.example' }],
   copy: { protection: { encrypt: 'smime' } },

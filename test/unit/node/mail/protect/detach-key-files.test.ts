@@ -29,7 +29,7 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
   ];
   const made = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
   const version = { ...made, verdict: NO_PROTECTION, opened: false };
-  return (await detachKeyFiles(version, from, ask)).takenOut !== undefined;
+  return (await detachKeyFiles(version, from, ask)).removedKeyFiles !== undefined;
 }
 
 it('a file with only a certificate is detached, as DER or PEM', async () => {

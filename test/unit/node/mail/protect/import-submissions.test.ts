@@ -10,7 +10,7 @@ import {
   startSubmissionImport,
 } from '#node/mail/protect/webmail/import-submissions.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { until } from '#test/support/gateway/until.ts';
 
@@ -30,13 +30,13 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     );
   const asked: string[] = [];
   let isAway = true;
-  const key = boxPrivateKey(privateKey);
+  const key = importBoxPrivateKey(privateKey);
   const stop = startSubmissionImport({
     layout: { webmailSubmissions: folder },
     log: pino({ level: 'silent' }),
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { findAccountByName: () => ({}) } },
-    async handleNote({ note }: Note) {
+    async handleNotification({ note }: Note) {
       asked.push(note);
       if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },

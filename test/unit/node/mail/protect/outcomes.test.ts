@@ -4,12 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
 import { extractNotices, mergeProgress } from '#node/cluster/shadow/protocol/progress.ts';
-import { unfinishedOutcomes } from '#node/mail/protect/pipeline/handover/outcome.ts';
+import { filterUnfinishedOutcomes } from '#node/mail/protect/pipeline/handover/outcome.ts';
 import {
+  listUnsentNotices,
   openOutcomes,
   sealNotices,
   sealOutcome,
-  unsentNotices,
 } from '#node/mail/protect/pipeline/handover/sealed-outcome.ts';
 
 const BOB = 'bob@client.example';
@@ -28,7 +28,7 @@ function outcome(copies, { encrypt = 'smime', header = {}, ...rest } = {}) {
 }
 
 const unfinished = (outcomes, ...left) =>
-  unfinishedOutcomes(outcomes, new Set([BOB]), new Set(left))
+  filterUnfinishedOutcomes(outcomes, new Set([BOB]), new Set(left))
     .flatMap(({ recipients }) => recipients)
     .flatMap(({ queued, held }) => [
       ...queued.flatMap(({ queueIds }) => queueIds),
@@ -71,7 +71,7 @@ describe('notices', () => {
       const progress = registry.unsentProgress('id');
       registry.markProgressSent(progress);
       atHolder = mergeProgress(atHolder, progress);
-      return unsentNotices(header, new Set(atHolder.left));
+      return listUnsentNotices(header, new Set(atHolder.left));
     };
     const decided = { type: 'decided', recipients: [], queued: ['own', 'password', 'alert'], held: false };
     assert.deepEqual(

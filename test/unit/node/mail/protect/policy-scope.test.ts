@@ -55,9 +55,9 @@ describe('the owners of mail domains', () => {
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
     const sent: number[] = [];
     const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
-      const { ruleBook, newRuleBooks, owners } = resolvePolicyScope(models, question, null);
+      const { ruleSetRef, newRuleSets, owners } = resolvePolicyScope(models, question, null);
       sent.push(Object.keys(owners.domainOwners).length);
-      return { ruleSetRef: ruleBook, newRuleSets: newRuleBooks, ...owners, recipients: [] };
+      return { ruleSetRef, newRuleSets, ...owners, recipients: [] };
     };
     const askFacts = createRuleSetCache(answer as CallMain);
     const mail = {
@@ -82,33 +82,33 @@ describe('the applicable rule set', () => {
     const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
-      assert.deepEqual(ruling.forRecipient(recipient), { organisation: 'town', position: TOWN });
+      assert.deepEqual(ruling.getRecipientRuleSet(recipient), { organisation: 'town', position: TOWN });
     assert.deepEqual(recipients.map(ruling.isInternal), [false, false, true]);
   });
   it("is each recipient's for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
-    assert.deepEqual(recipients.map(ruling.forRecipient), [
+    assert.deepEqual(recipients.map(ruling.getRecipientRuleSet), [
       { organisation: 'first', position: COMMON },
       { organisation: 'town', position: TOWN },
       { organisation: 'school', position: COMMON }, // This organisation has no rule set of its own.
     ]);
     assert.deepEqual(recipients.map(ruling.isSenderInOtherOrganisation), [true, false, true]);
     assert.deepEqual(
-      ruling.newRuleBooks.map(({ owner }) => owner),
+      ruling.newRuleSets.map(({ owner }) => owner),
       [null, 'town'],
     );
   });
   it('is sent only to a worker that lacks it', () => {
     const recipients = ['clerk@town.example', 'nurse@hospital.example'];
-    const { newRuleBooks } = rulingFor({ zone: 'outside', recipients, cachedRuleSets: [TOWN] });
+    const { newRuleSets } = rulingFor({ zone: 'outside', recipients, cachedRuleSets: [TOWN] });
     assert.deepEqual(
-      newRuleBooks.map(({ position }) => position),
+      newRuleSets.map(({ position }) => position),
       [COMMON],
     );
   });
   it('is found from any sender information in a message from inside', () => {
-    const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleBook.organisation;
+    const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleSetRef.organisation;
     assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
     assert.equal(of({ claim: directClaim('postmaster@town.example') }), 'town');
     assert.equal(of({ sender: 'x@partner.example' }), 'first');
@@ -121,7 +121,7 @@ describe('the applicable rule set', () => {
   });
   it("is that of the listener's organisation, whoever the message claims to be from", () => {
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
-    assert.equal(ruling.ruleBook.organisation, 'first');
+    assert.equal(ruling.ruleSetRef.organisation, 'first');
     assert.equal(ruling.isInternal('mayor@town.example'), false);
   });
 });

@@ -16,7 +16,11 @@ describe("a recipient's outcome", () => {
     const bounced = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
     const fates = ['a', 'b', 'c'].map(indexRecipientResults({ outgoing, quarantined, bounced }));
     assert.deepEqual(
-      fates.map((fate) => [fate.copies.map(({ index }) => index), fate.held?.reason, fate.returned?.failure]),
+      fates.map((fate) => [
+        fate.copies.map(({ index }) => index),
+        fate.quarantined?.reason,
+        fate.bounced?.failure,
+      ]),
       [
         [[0, 2], undefined, undefined],
         [[0, 1], undefined, 'recipient-key-missing'],

@@ -6,8 +6,8 @@ import { createSpoolKeyCache } from '#node/mail/protect/pipeline/spool-key-cache
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
-  boxPrivateKey,
   deriveBoxSecret,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
   openWithSecret,
@@ -16,7 +16,7 @@ import {
 import { until } from '#test/support/gateway/until.ts';
 
 const pair = newBoxKey();
-const privateKey = boxPrivateKey(pair.privateKey);
+const privateKey = importBoxPrivateKey(pair.privateKey);
 
 function asked(keptMs?: number) {
   let questions = 0;

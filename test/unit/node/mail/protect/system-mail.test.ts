@@ -31,7 +31,7 @@ const invitationId = file.entries[0]!.header.then![0]!.header.queueId;
 const remaining = (left: string[], bounced: string[] = []) =>
   listUnsentSystemMail(
     { header: file.header, octets: toOctets(file.content) },
-    { recipients: new Set(), waiting: [], left: new Set(left), bounced: new Set(bounced) },
+    { recipients: new Set(), waiting: [], sentIds: new Set(left), bounced: new Set(bounced) },
     1000,
   );
 const unsent = (left: string[]) => remaining(left).entries;

@@ -16,7 +16,7 @@ function counting(answers: (SignerResult | null)[]): { ask: CallMain; count: () 
 
 const question = (certificate: string, atMs = 1000) => ({
   certificate: Buffer.from(certificate),
-  others: [Buffer.from('issuer')],
+  extraCertificates: [Buffer.from('issuer')],
   atMs,
 });
 
@@ -40,9 +40,9 @@ test('a different certificate, different supporting material or a different time
   const { ask, count } = counting([{ problem: null, identity: IDENTITY }]);
   await validateSigner(ask, question('two'), '20');
   await validateSigner(ask, question('three'), '20');
-  await validateSigner(ask, { ...question('two'), others: [] }, '20');
+  await validateSigner(ask, { ...question('two'), extraCertificates: [] }, '20');
   // The same bytes, split at a different place.
-  await validateSigner(ask, { ...question('twois'), others: [Buffer.from('suer')] }, '20');
+  await validateSigner(ask, { ...question('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
   await validateSigner(ask, question('two', 3_600_000), '20');
   assert.equal(count(), 5);
 });

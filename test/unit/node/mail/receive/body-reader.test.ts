@@ -29,10 +29,20 @@ function read(chunks: readonly string[]): Read {
     pieces.push(...found);
     if (end !== -1) {
       const rest = octets.toString('latin1', end) + chunks.slice(i + 1).join('');
-      return { mail: Buffer.concat(pieces).toString('latin1'), rest, ended: true, bare: reader.bareLineEnd };
+      return {
+        mail: Buffer.concat(pieces).toString('latin1'),
+        rest,
+        ended: true,
+        bare: reader.hasBareLineEnd,
+      };
     }
   }
-  return { mail: Buffer.concat(pieces).toString('latin1'), rest: '', ended: false, bare: reader.bareLineEnd };
+  return {
+    mail: Buffer.concat(pieces).toString('latin1'),
+    rest: '',
+    ended: false,
+    bare: reader.hasBareLineEnd,
+  };
 }
 
 const text = fc
@@ -75,7 +85,7 @@ describe('the message body reader', () => {
         );
         reader.finish();
         assert.equal(Buffer.concat(parts.flatMap(({ pieces }) => pieces)).toString('latin1'), whole);
-        assert.equal(reader.bareLineEnd, /\r(?!\n)|(?<!\r)\n/.test(whole));
+        assert.equal(reader.hasBareLineEnd, /\r(?!\n)|(?<!\r)\n/.test(whole));
       }),
       { numRuns: 2000, seed: 20261123 },
     );

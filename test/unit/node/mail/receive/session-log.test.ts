@@ -11,7 +11,7 @@ function logged(kind: 'sessions' | 'commands', commands: readonly string[]): str
   for (const command of commands) session.command(Buffer.from(command));
   session.reply(250, 'Ok: queued as x');
   session.reply(550, 'no');
-  session.ended({ peerAddress: '192.0.2.1', listener: 'inside', helo: 'client.example' });
+  session.logSummary({ peerAddress: '192.0.2.1', listener: 'inside', helo: 'client.example' });
   return lines.join('');
 }
 

@@ -12,7 +12,7 @@ import { parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { FollowUpMessage, QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailFile } from '#node/storage/queue/webmail-state.ts';
-import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 
 const END_MS = 90_000;
@@ -44,7 +44,7 @@ describe('the route of a message for a mailbox', () => {
     const servers = (names ?? []).map((name) => ({ name, fingerprint: name.repeat(9), ...about, ...change }));
     const file: WebmailFile = { v: 1, servers, settings: {} };
     if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).sealAll(file, [])));
-    const key = boxPrivateKey(privateKey);
+    const key = importBoxPrivateKey(privateKey);
     const routes = await openWebmailRoutes(
       path,
       async (box) => openWithPrivateKey(key, box),

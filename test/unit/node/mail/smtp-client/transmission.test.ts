@@ -17,10 +17,10 @@ function sent(to: string, header: Partial<ContentFacts>, offer = OLD_SERVER) {
   const envelope = { sender: 'alice@example.org', recipients: [{ address: to }], smtpUtf8: true, dsn: {} };
   const content = {
     sizeBytes: 100,
-    eightBit: () => true,
-    eightBitHeader: () => true,
+    hasEightBit: () => true,
+    hasEightBitHeader: () => true,
     needsUtf8Header: () => false,
-    sevenBitForm: () => null,
+    toSevenBit: () => null,
     ...header,
   };
   return planTransmission(envelope as unknown as Envelope, [{ address: to }], content, offer);

@@ -34,8 +34,8 @@ function lookup(send: object = {}) {
     layout: dataLayout('/nonexistent'),
     log: pino({ level: 'silent' }),
   });
-  const of = async (domain: string, isThroughCloud = false): Promise<string> => {
-    const { level, cause, error } = await lookUp(`bob@${domain}`, { isThroughCloud });
+  const of = async (domain: string, isCloudRouted = false): Promise<string> => {
+    const { level, cause, error } = await lookUp(`bob@${domain}`, { isCloudRouted });
     return level ?? (error ? `error: ${error}` : formatReason(cause));
   };
   return { of, asked };

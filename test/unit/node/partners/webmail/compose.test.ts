@@ -20,9 +20,9 @@ import {
   serialiseDraft,
 } from '#node/partners/webmail/compose/compose-form.ts';
 import {
-  findAuthorSpelling,
+  findAuthorContact,
+  internalCoRecipients,
   knownContacts,
-  otherRecipients,
   unreachableRecipients,
 } from '#node/partners/webmail/compose/contacts.ts';
 import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
@@ -62,7 +62,7 @@ describe('the recipients available to an external user', () => {
   });
 
   it("are, for reply all, the organisation's other recipients", () => {
-    assert.deepEqual(otherRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
+    assert.deepEqual(internalCoRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
     const form = createInitialForm('all', 'm.1', header, own);
     assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
     assert.deepEqual(
@@ -94,7 +94,7 @@ describe('the recipients available to an external user', () => {
 
   it('are not taken from a name that looks like an address, or from a truncated list', () => {
     const to = 'chief@example.org <carol@other.example>, Reed, Tom <tom@example.org>, bob@example.org …';
-    assert.deepEqual(otherRecipients({ ...header, to, cc: '' }, own), ['tom@example.org']);
+    assert.deepEqual(internalCoRecipients({ ...header, to, cc: '' }, own), ['tom@example.org']);
   });
 
   it('are read from the form, and from its draft', () => {
@@ -119,12 +119,12 @@ describe('the author of a reply', () => {
     const outlook = { ...header, to: "'mia@client.example' <mia@client.example>" };
     const named = { ...header, to: 'Leo <leo@client.example>', cc: 'Lopez, Mia <Mia@client.example>' };
     const typed = 'MIA@client.example';
-    assert.deepEqual(findAuthorSpelling([outlook, named], typed), {
+    assert.deepEqual(findAuthorContact([outlook, named], typed), {
       address: 'Mia@client.example',
       name: 'Lopez, Mia',
     });
-    assert.deepEqual(findAuthorSpelling([outlook], typed), { address: 'mia@client.example', name: '' });
-    assert.deepEqual(findAuthorSpelling([], typed), { address: 'mia@client.example', name: '' });
+    assert.deepEqual(findAuthorContact([outlook], typed), { address: 'mia@client.example', name: '' });
+    assert.deepEqual(findAuthorContact([], typed), { address: 'mia@client.example', name: '' });
   });
 });
 
@@ -229,11 +229,11 @@ describe('a message sealed by a session', () => {
   it('is sent once, however often the form is submitted, and is kept until a gateway has it', async () => {
     const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
     while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
-    assert.deepEqual(calls.waiting({}), [id]);
+    assert.deepEqual(calls.listPending({}), [id]);
     for (const { name } of outbox.list()) outbox.markCollected(name);
     assert.deepEqual(await Promise.all(both), [true, true]);
-    assert.deepEqual(calls.waiting({}), []);
-    assert.equal((await store.items(mailbox)).length, 1);
+    assert.deepEqual(calls.listPending({}), []);
+    assert.equal((await store.listItems(mailbox)).length, 1);
     assert.equal(await calls.send({ id, upload: uploaded('x') }), true);
     assert.deepEqual(outbox.list(), []);
     assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
@@ -241,18 +241,18 @@ describe('a message sealed by a session', () => {
 
   it('is saved as a draft only by a session that knew its last version', async () => {
     const name = `d.${id}`;
-    const keep = (base: number): Promise<number | null> =>
-      calls.keepDraft({ name, base, upload: uploaded('draft', ['own']) });
+    const keep = (baseVersion: number): Promise<number | null> =>
+      calls.saveDraft({ name, baseVersion, upload: uploaded('draft', ['own']) });
     assert.deepEqual(await Promise.all([keep(0), keep(0)]), [1, null]);
     assert.equal(await keep(1), 2);
-    const row = (await store.item(mailbox, name)) ?? assert.fail();
+    const row = (await store.getItem(mailbox, name)) ?? assert.fail();
     await store.mergeItem(mailbox, { ...row, goneAtMs: 1 });
     assert.equal(await keep(2), null, 'sent or removed meanwhile');
   });
 
   it('is refused beyond the hourly limit, even if the earlier ones were deleted, unless it was already sent', async () => {
     limits = { ...UNSET_SENDING_LIMITS, messagesPerHour: 1 };
-    const sent = (await store.item(mailbox, `s.${id}`)) ?? assert.fail();
+    const sent = (await store.getItem(mailbox, `s.${id}`)) ?? assert.fail();
     await store.mergeItem(mailbox, { ...sent, goneAtMs: Date.now() });
     const refused = await calls.send({ id: id.replace('S2', 'S4'), upload: uploaded('x') });
     assert.equal(typeof refused === 'object' && refused.limit, 'messages');
@@ -263,7 +263,7 @@ describe('a message sealed by a session', () => {
   it('is neither sent nor saved as a new draft while the mailbox is full', async () => {
     limits = { ...UNSET_SENDING_LIMITS, storedMegabytes: 1 };
     const draft = (name: string, text: string) =>
-      calls.keepDraft({ name, base: 0, upload: uploaded(text, ['own']) });
+      calls.saveDraft({ name, baseVersion: 0, upload: uploaded(text, ['own']) });
     assert.equal(await draft('d.large', 'x'.repeat(1024 * 1024)), 1);
     await assert.rejects(draft('d.small', 'x'), /full/);
     const refused = await calls.send({ id: id.replace('S2', 'S5'), upload: uploaded('x') });
@@ -278,6 +278,6 @@ describe('a message sealed by a session', () => {
       symlinkSync(join(root, 'foreign'), join(session, to, 'ready', `${link}.sgf`));
     await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }));
     await assert.rejects(calls.send({ id, upload: '../../../foreign' }));
-    await assert.rejects(calls.keepDraft({ name: 'm.1', base: 0, upload: uploaded('x', ['own']) }));
+    await assert.rejects(calls.saveDraft({ name: 'm.1', baseVersion: 0, upload: uploaded('x', ['own']) }));
   });
 });

@@ -31,16 +31,16 @@ it('a message is marked as read only once its sender is sure to be notified', as
   try {
     await store.putMailbox(mailboxRecord());
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
-    const read = { name: 'm.1', what: 'read' } as const;
-    await assert.rejects(calls.mark(read), /no space left/);
-    assert.equal((await store.item(MAILBOX, 'm.1'))?.readAtMs, undefined);
+    const read = { name: 'm.1', flag: 'read' } as const;
+    await assert.rejects(calls.setFlag(read), /no space left/);
+    assert.equal((await store.getItem(MAILBOX, 'm.1'))?.readAtMs, undefined);
     isFull = false;
-    assert.deepEqual(await Promise.all([calls.mark(read), calls.mark(read)]), [true, true]);
+    assert.deepEqual(await Promise.all([calls.setFlag(read), calls.setFlag(read)]), [true, true]);
     assert.deepEqual(
       notes.map(({ note }) => note),
       ['read'],
     );
-    assert.ok((await store.item(MAILBOX, 'm.1'))?.readAtMs);
+    assert.ok((await store.getItem(MAILBOX, 'm.1'))?.readAtMs);
   } finally {
     await store.close();
     folder.remove();
@@ -61,10 +61,10 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
   try {
     await store.putMailbox(mailboxRecord());
-    await calls.opened({ about: '', methods: ['password'] });
+    await calls.recordSignIn({ about: '', methods: ['password'] });
     assert.equal(notes.length, 0, 'the password is still the one from inside');
-    await calls.choose({ lock: chosenLock });
-    await calls.opened({ about: '', methods: ['password'] });
+    await calls.setPassword({ lock: chosenLock });
+    await calls.recordSignIn({ about: '', methods: ['password'] });
     const [first, again] = notes;
     assert.equal(first?.note, 'password-chosen');
     assert.deepEqual(again, first);

@@ -9,7 +9,7 @@ import {
   mergeItemRows,
   mergeMailboxRows,
 } from '#node/partners/webmail/store/mailbox-rows.ts';
-import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
+import { EMPTY_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
 
 const isKept = (
   { afterRemoval }: { readonly afterRemoval: number },
@@ -56,7 +56,7 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
     const secondRemoved = series === 2 ? 2 : changes > 2 ? 1 : undefined;
     const record = { ...about, series, changes, lock, language, ...(secondRemoved && { secondRemoved }) };
     const factor = second && { ...second, sealed: JSON.stringify(second), publicKey: record.publicKey };
-    const owner = { owner: { ...NO_OWNER_ROW, second: factor && isKept(factor, record) ? factor : null } };
+    const owner = { owner: { ...EMPTY_OWNER_ROW, second: factor && isKept(factor, record) ? factor : null } };
     return { record: record as MailboxRecord, chosen, ...(second && owner) } as MailboxRow;
   });
 

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { RowsDamaged } from '#node/partners/webmail/store/row-store.ts';
+import { RowsDamagedError } from '#node/partners/webmail/store/row-store.ts';
 import { purgeMetadata, reconcileFiles, removeExpiredItems } from '#node/partners/webmail/store/sweep.ts';
 import {
   chosenLock,
@@ -39,10 +39,10 @@ afterEach(async () => {
 });
 
 const textOf = async (name: string): Promise<string> => {
-  const row = (await store.item(MAILBOX, name)) ?? assert.fail(`no ${name}`);
+  const row = (await store.getItem(MAILBOX, name)) ?? assert.fail(`no ${name}`);
   return readFileSync(store.filePath(MAILBOX, row), 'utf8');
 };
-const names = async (): Promise<string[]> => (await store.items(MAILBOX)).map(({ name }) => name).sort();
+const names = async (): Promise<string[]> => (await store.listItems(MAILBOX)).map(({ name }) => name).sort();
 
 describe('a message in the store', () => {
   it('is present exactly once after a restart, however often it was delivered', async () => {
@@ -76,7 +76,7 @@ describe('a message in the store', () => {
 
   it('is deleted with its file when its owner removes it, and does not come back', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
-    const row = (await store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    const row = (await store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     assert.deepEqual(await names(), []);
@@ -88,10 +88,10 @@ describe('a message in the store', () => {
     await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
     await removeExpiredItems(store, DAY_MS);
     assert.deepEqual(await names(), ['m.2']);
-    assert.equal((await store.item(MAILBOX, 'm.1'))?.goneAtMs, 5000);
+    assert.equal((await store.getItem(MAILBOX, 'm.1'))?.goneAtMs, 5000);
     await removeExpiredItems(store, 42 * DAY_MS);
     await removeExpiredItems(store, 42 * DAY_MS);
-    assert.equal(await store.item(MAILBOX, 'm.1'), null);
+    assert.equal(await store.getItem(MAILBOX, 'm.1'), null);
     assert.deepEqual(readdirSync(store.folderPath(MAILBOX)), []);
   });
 });
@@ -113,7 +113,7 @@ describe('a mailbox with a new key', () => {
     await store.putMailbox(mailboxRecord(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
     await store.putItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
     assert.deepEqual(await names(), ['m.2']);
-    assert.equal((await store.mailbox(MAILBOX))?.chosen, null);
+    assert.equal((await store.getMailbox(MAILBOX))?.chosen, null);
   });
 });
 
@@ -124,7 +124,7 @@ describe('a damaged disk', () => {
     const rows = join(place.folder, 'rows');
     const manifest = readdirSync(rows).find((file) => file.startsWith('MANIFEST')) ?? assert.fail();
     truncateSync(join(rows, manifest), 10);
-    await assert.rejects(place.open(), RowsDamaged);
+    await assert.rejects(place.open(), RowsDamagedError);
   });
 
   it('loses no message when the rows are rebuilt from the files', async () => {
@@ -177,7 +177,7 @@ it("an expired message's metadata leaves the disk, and another server does not b
   };
   await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), octets('a'));
   await store.putItem(MAILBOX, mailNamed('m.2', { about: current, expiresAtMs: 9 * DAY_MS }), octets('b'));
-  const replica = (await store.item(MAILBOX, 'm.1'))!;
+  const replica = (await store.getItem(MAILBOX, 'm.1'))!;
   await removeExpiredItems(store, 2 * DAY_MS);
   await purgeMetadata(store, 2 * DAY_MS);
   await store.mergeItem(MAILBOX, replica);

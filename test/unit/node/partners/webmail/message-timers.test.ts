@@ -10,7 +10,7 @@ import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { createAccessChanger } from '#node/partners/webmail/recall.ts';
 import { type ItemRow, mergeItemRows, removalReason } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
+import { EMPTY_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
 import { mailboxRecord } from '#test/support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
@@ -93,13 +93,13 @@ describe('the message timers', () => {
     const file = store.filePath(MAILBOX, { name: 'm.one', version: 1 });
     assert.ok(existsSync(file));
     assert.deepEqual(await notesAt(100), ['ended m.one']);
-    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.ok(!existsSync(file));
     assert.deepEqual(await notesAt(101), []);
   });
 
   it('report messages that arrived in a closed mailbox, or that a new account cannot decrypt', async () => {
-    const closed = { ...NO_OWNER_ROW, closedSeries: 1 };
+    const closed = { ...EMPTY_OWNER_ROW, closedSeries: 1 };
     await store.putMailbox(mailboxRecord());
     await keep('m.before');
     assert.deepEqual(await notesAt(0), []);
@@ -107,7 +107,7 @@ describe('the message timers', () => {
     await keep('m.late');
     assert.deepEqual(await notesAt(1), [], 'another server may know that it was read, or of a new password');
     assert.deepEqual(await notesAt(600_001), ['ended m.before', 'ended m.late']);
-    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await store.listItems(MAILBOX), []);
     await store.putMailbox(mailboxRecord(MAILBOX, { series: 2 }));
     await keep('m.next');
     assert.deepEqual(await notesAt(2_000_000), []);
@@ -122,7 +122,7 @@ describe('the message timers', () => {
     await keep('m.one');
     await request('m.one', { action: 'recall' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'unread');
-    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.deepEqual(await notesAt(Date.now() + 2 * DAY_MS), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
@@ -133,15 +133,15 @@ describe('the message timers', () => {
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'read');
     await keep('m.two');
     await request('m.two', { action: 'recall' });
-    const row = await store.item(MAILBOX, 'm.two');
+    const row = await store.getItem(MAILBOX, 'm.two');
     await store.mergeItem(MAILBOX, { ...(row as ItemRow), readAtMs: 5 });
-    assert.deepEqual((await store.items(MAILBOX)).map(({ name }) => name).sort(), ['m.one', 'm.two']);
+    assert.deepEqual((await store.listItems(MAILBOX)).map(({ name }) => name).sort(), ['m.one', 'm.two']);
   });
 
   it('keep nothing of a message that was recalled in transit', async () => {
     await request('m.one', { action: 'recall' });
     await keep('m.one');
-    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
@@ -153,23 +153,23 @@ describe('the message timers', () => {
       await request(name, { action: 'withdraw' });
     await keep('m.late');
     assert.deepEqual(findings(), ['read', 'unread', 'unread', 'gone', 'unread']);
-    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await store.listItems(MAILBOX), []);
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.read', version: 1 })));
-    assert.equal(removalReason((await store.item(MAILBOX, 'm.read')) as ItemRow), 'withdrawn');
+    assert.equal(removalReason((await store.getItem(MAILBOX, 'm.read')) as ItemRow), 'withdrawn');
   });
 
   it('delete a message at the expiry that was requested last, in whatever order the rows meet', async () => {
     await assert.rejects(request('m.one', { action: 'expire', untilMs: 9 }), { statusCode: 409 });
     await keep('m.one', { readAtMs: 5 });
-    const original = (await store.item(MAILBOX, 'm.one')) as ItemRow;
+    const original = (await store.getItem(MAILBOX, 'm.one')) as ItemRow;
     await request('m.one', { action: 'expire', untilMs: 2 * DAY_MS }, 2);
     await request('m.one', { action: 'expire', untilMs: DAY_MS }, 1);
     await keep('m.one');
-    const row = (await store.item(MAILBOX, 'm.one')) as ItemRow;
+    const row = (await store.getItem(MAILBOX, 'm.one')) as ItemRow;
     assert.deepEqual(mergeItemRows(original, row), row);
     await notesAt(2 * DAY_MS - 1);
-    assert.equal((await store.items(MAILBOX)).length, 1);
+    assert.equal((await store.listItems(MAILBOX)).length, 1);
     await notesAt(2 * DAY_MS);
-    assert.equal(removalReason((await store.item(MAILBOX, 'm.one')) as ItemRow), 'expired');
+    assert.equal(removalReason((await store.getItem(MAILBOX, 'm.one')) as ItemRow), 'expired');
   });
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
-import { newToken, openPairing, type Pairing } from '#node/partners/webmail/link/pairing.ts';
+import { issuePairingToken, openPairing, type Pairing } from '#node/partners/webmail/link/pairing.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 
 const DAY_MS = 86_400_000;
@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const secretOf = (forNewOwner = false): string =>
-  parsePairingToken(newToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
+  parsePairingToken(issuePairingToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
 
 it('a token works once, and expires after a day', () => {
   const secret = secretOf();

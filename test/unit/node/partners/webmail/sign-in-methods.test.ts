@@ -6,12 +6,12 @@ import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { buildMessageAccess } from '#node/mail/protect/pipeline/protect/mailbox-access.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
-import { isAuthentic, openCard } from '#node/partners/webmail/protocol/message-link.ts';
+import { isAuthenticGrant, openCard } from '#node/partners/webmail/protocol/message-link.ts';
 import { type ItemRow, mergeItemRows } from '#node/partners/webmail/store/mailbox-rows.ts';
 import {
+  exportRawPublicKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
   sealToPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 
@@ -41,7 +41,10 @@ function readersOf(publicKey: Uint8Array): SignInMethod[] {
 
 function deliver(signIn: SignInMethod[], key: Uint8Array | null = linkKey) {
   const all = sessionWith('password');
-  const publicKeys = { sms: rawPublicKey(all.getKey('sms')), email: rawPublicKey(all.getKey('email')) };
+  const publicKeys = {
+    sms: exportRawPublicKey(all.getKey('sms')),
+    email: exportRawPublicKey(all.getKey('email')),
+  };
   const record = { mailbox: 'a'.repeat(32), publicKey: account.publicKey.toString('base64url') };
   const answer = { record, linkKey: key, opened: 1, numericPassword: 0, codes: { publicKeys } };
   const names = { address: 'mia@client.example', sender: 'anna@example.org', senderName: 'Anna Berg' };
@@ -66,14 +69,14 @@ describe('a message', () => {
     const sealed = fields.link?.card ?? '';
     assert.equal(openCard(sealed, 'A'.repeat(20)), null);
     const { grant } = openCard(sealed, token) ?? assert.fail();
-    assert.ok(isAuthentic(linkKey, grant));
+    assert.ok(isAuthenticGrant(linkKey, grant));
     const changes = [
       { signIn: ['email' as const] },
       { mailbox: 'b'.repeat(32) },
       { opened: 2 },
       { sender: 'x@y' },
     ];
-    for (const change of changes) assert.ok(!isAuthentic(linkKey, { ...grant, ...change }));
+    for (const change of changes) assert.ok(!isAuthenticGrant(linkKey, { ...grant, ...change }));
   });
 
   it('keeps its methods and link when an older server replicates it, and loses its card when it is deleted', () => {
@@ -95,7 +98,7 @@ it('what a user writes is no weaker than her sign-in or the message that it quot
     [['password', 'sms'], ['sms'], ['sms']],
   ];
   for (const [proved, original, expected] of cases) {
-    const { signIn, publicKey } = sessionWith(...proved).sealing(original);
+    const { signIn, publicKey } = sessionWith(...proved).getSealing(original);
     assert.deepEqual(signIn, expected);
     assert.equal(readersOf(publicKey).at(-1), expected.at(-1));
   }

@@ -10,7 +10,7 @@ const EMPTY = { kind: 'ok', validated: false, records: [] } as const;
 /** The domain itself always resolves. */
 async function resultFor(subdomains: DnsResult): Promise<string> {
   const fetch = {
-    askDns: async ({ name }) => (name === DOMAIN ? EMPTY : subdomains),
+    lookUpDns: async ({ name }) => (name === DOMAIN ? EMPTY : subdomains),
     dnsRecords: async () => ({ kind: 'none', code: 'ENODATA' }),
   } satisfies Partial<FetchPort> as unknown as FetchPort;
   return (await lookUpDomain({ fetch, nowMs: () => 0 }, DOMAIN)).dnssec.kind;

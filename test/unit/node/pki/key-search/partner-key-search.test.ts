@@ -45,7 +45,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
     return stage.answer();
   };
   /** SMIMEA has a certificate, and OPENPGPKEY fails. */
-  const askDns: FetchPort['askDns'] = async ({ name }) =>
+  const lookUpDns: FetchPort['lookUpDns'] = async ({ name }) =>
     name.includes('_smimecert')
       ? { kind: 'ok', validated: true, records: [Uint8Array.of(3, 0, 0, 1)] }
       : { kind: 'failed', detail: 'SERVFAIL' };
@@ -57,7 +57,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
       keySearch: { search },
       keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
     } as never,
-    fetch: { exchange, askDns } as unknown as FetchPort,
+    fetch: { exchange, lookUpDns } as unknown as FetchPort,
     keys: { openToken: async () => new Uint8Array() },
     nowMs: () => stage.nowMs,
   };
@@ -95,7 +95,7 @@ describe('a key server', () => {
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     for (const address of [bob, bob, 'ann@other.example']) {
       assert.deepEqual(found.listDueSources(address, methods), ['Server']);
-      assert.equal((await found.query('Server', address, 1000)).kind, 'silent');
+      assert.equal((await found.query('Server', address, 1000)).kind, 'unavailable');
       assert.equal(await found.hasNewKeys(address, methods), false);
       found.markUsed('Server', address);
     }
@@ -117,7 +117,7 @@ describe('a key server', () => {
       stage.answer = async () => nothing;
       stage.nowMs += pauseMs - 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.query('Server', address, 1000)).kind, 'silent');
+        assert.equal((await found.query('Server', address, 1000)).kind, 'unavailable');
       stage.nowMs += 1000;
       for (const address of [bob, 'ann@other.example'])
         assert.equal((await found.query('Server', address, 1000)).kind, 'answered');
@@ -141,7 +141,7 @@ describe('a key server', () => {
   it('with an internal error for one address is still queried for others', async () => {
     const { stage, found } = searched();
     stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'silent');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'unavailable');
     assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
@@ -150,7 +150,7 @@ describe('a key server', () => {
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     await found.query('Server', bob, 1000);
     stage.answer = async () => nothing;
-    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, 'silent');
+    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, 'unavailable');
     assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
@@ -173,7 +173,7 @@ describe('a key server', () => {
       new Promise((resolve) => {
         answer = resolve;
       });
-    assert.equal((await found.query('Server', bob, 1)).kind, 'silent');
+    assert.equal((await found.query('Server', bob, 1)).kind, 'unavailable');
     answer(has('key'));
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
     assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
@@ -190,7 +190,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   assert.ok(stage.timeoutMs >= 60_000);
   t.mock.timers.tick(1000);
   assert.equal(await hasNewKeys, false);
-  assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'silent');
+  assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
   slow.resolve(has('key'));
   assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
   assert.equal(stage.asked, 1);
@@ -209,7 +209,7 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     stage.answer = async () => has('key');
     for (const address of [bob, 'jo@control.example']) await lookUp(address);
     stage.answer = async () => (/roots|control/.test(stage.url) ? nothing : result);
-    assert.equal(await lookUp('ben@partner.example'), 'silent');
+    assert.equal(await lookUp('ben@partner.example'), 'unavailable');
     assert.equal(await lookUp('ann@other.example'), 'answered');
     stage.nowMs += 30 * 24 * HOUR;
     assert.equal(await lookUp('ben@partner.example'), 'answered');
@@ -221,7 +221,7 @@ it('a closed port is a failure while web servers that used to respond refuse too
   const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
   stage.answer = async () => REFUSED;
-  assert.deepEqual([await lookUp('third'), await alerts()], ['silent', 1]);
+  assert.deepEqual([await lookUp('third'), await alerts()], ['unavailable', 1]);
   stage.answer = async () => (stage.url.includes('no-web') ? REFUSED : nothing);
   for (let n = 0; n < 12; n++)
     assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['answered', 0]);
@@ -245,7 +245,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
       stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
       for (let n = 1; n <= firstFailure; n++) {
         const { kind } = await found.query('Server', `jo@partner${n}.example`, 1000);
-        assert.equal(kind, n < firstFailure ? 'answered' : 'silent');
+        assert.equal(kind, n < firstFailure ? 'answered' : 'unavailable');
         assert.equal(await alerts(), 1);
       }
     });
@@ -255,7 +255,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
 it('the home page means no key at a directory that serves its policy file, but an error page does not', async () => {
   for (const [page, kind] of [
     ['<html>Welcome', 'answered'],
-    ['<html>Database error', 'silent'],
+    ['<html>Database error', 'unavailable'],
   ] as const) {
     const { stage, found } = searched('wkd');
     stage.answer = async () => has('key');
@@ -274,7 +274,7 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
     stage.answer = async () => response;
     const handlers: Record<string, (params: { problem?: string }) => unknown> = {
       keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
-      askKeySource: () => found.query('Server', bob, 60_000),
+      queryKeySource: () => found.query('Server', bob, 60_000),
       openPgpSigners: () => ({ keys: [] }),
       foundKeys({ problem }) {
         found.markUsed('Server', bob, problem);
@@ -300,7 +300,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
   const { found } = searched('dane');
   const answers: Record<string, () => unknown> = {
     keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
-    askKeySource: () => found.query('Server', bob, 60_000),
+    queryKeySource: () => found.query('Server', bob, 60_000),
     foundKeys() {
       found.markUsed('Server', bob);
       return { possible: [] };

@@ -10,7 +10,7 @@ import { querySource } from '#node/pki/key-search/sources.ts';
 import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const key = Buffer.of(0x99, 0, 1, 4);
-const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
+const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isHostNotFound: true };
 const keys = { openToken: async () => Buffer.from('secret') };
 
 function source(fields: object): KeySource {
@@ -56,7 +56,7 @@ describe('a Web Key Directory', () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
     const own = await ask(wkd, { 'https://openpgpkey.': refused, 'https://': noName }, 'joe@example.org');
     const wildcard = await ask(wkd, { 'https://': refused }, 'joe@example.org');
-    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['silent', 'answered']);
+    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['unavailable', 'answered']);
   });
 
   it('that does not exist is not a failure', async () => {
@@ -84,7 +84,7 @@ describe('a key server', () => {
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
     const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
     assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);
-    assert.deepEqual(answer, { kind: 'silent', reason: 'HTTP status 503' });
+    assert.deepEqual(answer, { kind: 'unavailable', reason: 'HTTP status 503' });
   });
 });
 
@@ -100,7 +100,7 @@ describe('a directory', () => {
     ]) {
       const fetch = { searchDirectory: async () => ({ kind: 'ok', entries, notAsked }) } as never;
       const result = await querySource(directory, keys, { fetch, address: 'a@example.org', timeoutMs: 1000 });
-      assert.equal('incomplete' in result, isIncomplete);
+      assert.equal('incompleteReason' in result, isIncomplete);
     }
   });
 

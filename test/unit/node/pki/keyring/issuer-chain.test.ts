@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { certificateImported, recorded } from '#test/support/projections/history.ts';
@@ -21,6 +21,6 @@ it('includes the issuer that signed it, not another with the same name', () => {
     }),
   );
   for (const event of recorded(...authorities)) models.apply(event);
-  const above = knownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
+  const above = getKnownIssuerChain(models, leaf.certificate).map(({ sha256 }) => sha256);
   assert.deepEqual(above, [issuing.certificate.sha256, root.certificate.sha256]);
 });

@@ -3,32 +3,41 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { PdfMailboxes } from '#node/pki/keys/process/pdf-passwords.ts';
-import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
 const STREAM = 'pdf-pair/alice@example.org/bob@partner.example';
 const gateway = (dataKey = 1): PdfMailboxes =>
   new PdfMailboxes(
-    { open: async (_, version) => ({ password: `1234 ${version}`, made: true, subject: 'partner/bob' }) },
+    {
+      open: async (_, version) => ({
+        password: `1234 ${version}`,
+        isGenerated: true,
+        subject: 'partner/bob',
+      }),
+    },
     { getDataKey: async () => Buffer.alloc(32, dataKey) },
-    { nameKey: async () => Buffer.alloc(32, 2) },
+    { getNameKey: async () => Buffer.alloc(32, 2) },
   );
 
 describe('the mailbox of a PDF password', () => {
   it('is the same on each gateway, and opens with the password', async () => {
-    const [first, second] = await Promise.all([gateway().mailbox(STREAM, 1), gateway().mailbox(STREAM, 1)]);
+    const [first, second] = await Promise.all([
+      gateway().getMailbox(STREAM, 1),
+      gateway().getMailbox(STREAM, 1),
+    ]);
     assert.equal(first.name, second.name);
     assert.match(first.name, /^[0-9a-f]{32}$/);
     assert.deepEqual(first.publicKey, second.publicKey);
     const key = await openWithPassword('12341', first.lock);
-    assert.deepEqual(key && rawPublicKey(boxPrivateKey(key)), first.publicKey);
+    assert.deepEqual(key && exportRawPublicKey(importBoxPrivateKey(key)), first.publicKey);
     assert.equal(await openWithPassword('12342', first.lock), null);
   });
 
   it('differs for the next password, and for an external user who was erased and has returned', async () => {
-    const first = await gateway().mailbox(STREAM, 1);
-    const next = await gateway().mailbox(STREAM, 2);
+    const first = await gateway().getMailbox(STREAM, 1);
+    const next = await gateway().getMailbox(STREAM, 2);
     assert.notEqual(next.name, first.name);
     assert.notDeepEqual(next.publicKey, first.publicKey);
-    assert.notDeepEqual((await gateway(3).mailbox(STREAM, 1)).publicKey, first.publicKey);
+    assert.notDeepEqual((await gateway(3).getMailbox(STREAM, 1)).publicKey, first.publicKey);
   });
 });

@@ -21,8 +21,8 @@ const token = { label: 'a', serial: '1', manufacturer: 'SoftHSM project', model:
 const hsm: OwnTokenPorts['hsm'] = {
   status: async () => ({ state: 'ready', token, lacks: [], sessions: { inUse: 0, max: 1 } }),
   wrappingKey: async () => Buffer.from('the same'),
-  sealingLimit: async () => null,
-  ignoredGuard: async () => null,
+  findSealingLimit: async () => null,
+  findUnenforcedProtection: async () => null,
   isTrusted: async () => false,
 };
 
@@ -52,8 +52,8 @@ it('a gateway with such a copy reports which trust is missing while it lacks the
 
   for (let look = 0; look < 2; look++) await job.poll();
   assert.deepEqual(await missing(), [
-    { node: 'original', missing: 'trust', of: 'copy' },
-    { node: 'copy', missing: 'trust', of: 'original' },
+    { node: 'original', missing: 'trust', peer: 'copy' },
+    { node: 'copy', missing: 'trust', peer: 'original' },
   ]);
   // Devices in a group replicate the key automatically, shortly afterwards.
   hasKey = true;

@@ -41,7 +41,7 @@ const { certificate } = userCertificate(ca);
 
 async function status(): Promise<string> {
   nowMs += 10_000;
-  const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+  const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
   return (await checkCertificateStatus(ports, question, 0)).kind;
 }
 const put = (octets: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), octets);

@@ -64,7 +64,7 @@ function setUp(waitMs?: number) {
     },
     async statusAfter(ms: number, timeoutMs = 2000) {
       nowMs += ms;
-      const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+      const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, otherCertificates: [] };
       return (await checkCertificateStatus(ports, question, timeoutMs)).kind;
     },
   };
@@ -156,11 +156,11 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
 
   it('with a CA certificate is used for the next query', async () => {
     const slow = Promise.withResolvers<FetchResult>();
-    const issuersOf = createIssuerCache({ get: () => slow.promise }, () => NOW, 1);
-    await assert.rejects(issuersOf(certificate.der), /no answer within/);
+    const fetchIssuerCertificates = createIssuerCache({ get: () => slow.promise }, () => NOW, 1);
+    await assert.rejects(fetchIssuerCertificates(certificate.der), /no answer within/);
     slow.resolve({ kind: 'ok', bytes: ca.certificate.der, mediaType: '' });
     await new Promise(setImmediate);
-    assert.equal((await issuersOf(certificate.der)).length, 1);
+    assert.equal((await fetchIssuerCertificates(certificate.der)).length, 1);
   });
 });
 
@@ -186,7 +186,12 @@ describe('a CRL that is published by LDAP and by HTTP', () => {
   });
   async function statusWith(ldap: Promise<FetchResult>, http: Promise<FetchResult>): Promise<string> {
     const crls = createCrlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
-    const question = { certificate: both, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+    const question = {
+      certificate: both,
+      issuer: ca.certificate,
+      anchor: ca.certificate,
+      otherCertificates: [],
+    };
     const ports = { ...localStatusPorts(new Map(), () => NOW), crls };
     return (await checkCertificateStatus(ports, question, 60_000)).kind;
   }

@@ -44,7 +44,11 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
       localValidation(() => at),
       () => at,
     );
-    const question = { certificate: bob.certificate.der, others: [below.certificate.der], atMs: at };
+    const question = {
+      certificate: bob.certificate.der,
+      extraCertificates: [below.certificate.der],
+      atMs: at,
+    };
     assert.equal((await validator.validateSigner(question)).problem, null);
     models.apply(last!);
     assert.equal((await validator.validateSigner(question)).problem, 'not-trusted');
@@ -67,8 +71,8 @@ it('checks the revocation of a certificate from a directory, although its CA was
       models,
       {
         ...localValidation(() => at),
-        issuersOf: async () => [fetched],
-        statusOf: async () => [{ kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' }],
+        fetchIssuerCertificates: async () => [fetched],
+        getPathStatuses: async () => [{ kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' }],
       },
       () => at,
     ).isRevoked(listed);
@@ -102,7 +106,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const fetchIssuers = createIssuerCache({ get: async () => response }, clock);
   const validator = createCertificateValidator(
     models,
-    { ...localValidation(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
+    { ...localValidation(clock), fetchIssuerCertificates: ({ certificate }) => fetchIssuers(certificate) },
     clock,
   );
   const chosenAfter = (end: FetchResult) => {
@@ -115,7 +119,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
     );
   };
   const signatureProblem = async () =>
-    (await validator.validateSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
+    (await validator.validateSigner({ certificate: signer, extraCertificates: [], atMs: nowMs })).problem;
   const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
   assert.deepEqual([busy.found, busy.unchecked?.why], [null, 'http://ca.example/issuing.cer: status 503']);
   assert.equal(await signatureProblem(), 'issuer-unavailable');
@@ -139,8 +143,8 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
     models,
     {
       ...localValidation(() => nowMs),
-      issuersOf: async () => [below.certificate.der],
-      statusOf: async () => [
+      fetchIssuerCertificates: async () => [below.certificate.der],
+      getPathStatuses: async () => [
         nowMs === at
           ? { kind: 'unknown', why: 'slow', noSource: false }
           : { kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' },

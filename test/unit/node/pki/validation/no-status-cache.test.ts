@@ -27,7 +27,11 @@ it('an issuer that publishes no CRL is checked once a minute', async () => {
     const path = [certificate, issuer.certificate];
     const statuses = await issuers.getStatuses(path, () => {
       asked += 1;
-      return validate.statusOf({ path: path.map(({ der }) => der), others: [], timeoutMs: 0 });
+      return validate.getPathStatuses({
+        path: path.map(({ der }) => der),
+        otherCertificates: [],
+        timeoutMs: 0,
+      });
     });
     return statuses[0];
   };

@@ -40,7 +40,7 @@ function stage(...roots: Parameters<typeof toRootList>) {
   store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
   const unknown: string[] = [];
   const download = { issuers: async () => [issuing.certificate.der] };
-  const validate = { ...localValidation(() => NOW), issuersOf: () => download.issuers() };
+  const validate = { ...localValidation(() => NOW), fetchIssuerCertificates: () => download.issuers() };
   const validator = createCertificateValidator(
     store.models,
     validate,
@@ -52,7 +52,10 @@ function stage(...roots: Parameters<typeof toRootList>) {
     others: readonly TestCertificate[] = [issuing],
     more = {},
   ) => {
-    const query = { certificate: signer.certificate.der, others: others.map((item) => item.certificate.der) };
+    const query = {
+      certificate: signer.certificate.der,
+      extraCertificates: others.map((item) => item.certificate.der),
+    };
     return (await validator.validateSigner({ ...query, atMs: NOW, ...more })).problem;
   };
   const record = (...testEvents: TestEvent[]): void => {
@@ -197,10 +200,10 @@ describe("an operator's decision", () => {
     const { problemOf, run, validate } = stage(top, other);
     const asked = Promise.withResolvers<void>();
     const response = Promise.withResolvers<void>();
-    const { statusOf } = validate;
-    validate.statusOf = (request) => {
+    const { getPathStatuses } = validate;
+    validate.getPathStatuses = (request) => {
       asked.resolve();
-      return response.promise.then(() => statusOf(request));
+      return response.promise.then(() => getPathStatuses(request));
     };
     const early = problemOf(bob);
     await asked.promise;
@@ -214,7 +217,7 @@ describe("an operator's decision", () => {
   it('to distrust a certificate covers its other encodings', async () => {
     for (const refused of [bob, issuing]) {
       const { problemOf, record, validate } = stage(other);
-      validate.issuersOf = async () => [];
+      validate.fetchIssuerCertificates = async () => [];
       record(anchored(top));
       const problem = () => problemOf(reencoded(bob), [reencoded(issuing)]);
       assert.equal(await problem(), null);

@@ -17,31 +17,31 @@ describe('the retention clock', () => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
     elapsedDays = 0;
     clock = restarted();
-    assert.ok(clock.accepts(day(0)));
+    assert.ok(clock.allowsDeletion(day(0)));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it('accepts time that has passed, and ordinary downtime', () => {
     elapsedDays = 500;
-    assert.ok(clock.accepts(day(500)));
-    assert.ok(restarted().accepts(day(560)));
+    assert.ok(clock.allowsDeletion(day(500)));
+    assert.ok(restarted().allowsDeletion(day(560)));
   });
 
   it('pauses after a jump, also across a restart, until the clock is set back', () => {
-    assert.ok(!clock.accepts(day(30)));
-    assert.ok(!restarted().accepts(day(31)));
-    assert.ok(restarted().accepts(day(1)));
+    assert.ok(!clock.allowsDeletion(day(30)));
+    assert.ok(!restarted().allowsDeletion(day(31)));
+    assert.ok(restarted().allowsDeletion(day(1)));
   });
 
   it('accepts a start in another year only after three days', () => {
-    assert.ok(!restarted().accepts(day(365)));
-    assert.ok(!restarted().accepts(day(367)));
-    assert.ok(restarted().accepts(day(368)));
+    assert.ok(!restarted().allowsDeletion(day(365)));
+    assert.ok(!restarted().allowsDeletion(day(367)));
+    assert.ok(restarted().allowsDeletion(day(368)));
   });
 
   it('does not take a second jump for the end of the pause', () => {
-    assert.ok(!clock.accepts(day(30)));
-    assert.ok(!clock.accepts(day(3650)));
+    assert.ok(!clock.allowsDeletion(day(30)));
+    assert.ok(!clock.allowsDeletion(day(3650)));
     assert.equal(clock.pausedUntilMs(), day(3653));
   });
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { separateServerSettings } from '#node/partners/webmail/server-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
+import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/open-relay-guard.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-settings-'));

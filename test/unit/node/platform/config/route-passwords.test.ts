@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { currentlyIgnored } from '#node/platform/config/ignored-entries.ts';
+import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { storedPasswordFile, withStoredPasswords } from '#node/platform/config/route-passwords.ts';
@@ -17,10 +17,10 @@ it('uses a password as it was entered, and stops reporting it as missing without
   const shared = [{ name: 'send.routes', scope: 'cluster', value: JSON.stringify([route]) }] as const;
   const text = { text: 'hostname: mail.example.org', findEncodingLoss: () => null };
   const settings = parseSettingsText(text, join(data, 'sealgate.yaml'), 'sealgate.yaml', data, shared);
-  assert.match(currentlyIgnored(settings)[0]?.problem ?? '', /no password/);
+  assert.match(listIgnoredSettings(settings)[0]?.problem ?? '', /no password/);
 
   const password = ' ]o$u<:b\\"#ß€ ';
   writeDurable(storedPasswordFile(data, { ...route, port: 25 }), password);
-  assert.deepEqual(currentlyIgnored(settings), []);
+  assert.deepEqual(listIgnoredSettings(settings), []);
   assert.equal(readPasswordFile(withStoredPasswords(settings)[0]?.passwordFile ?? ''), password);
 });

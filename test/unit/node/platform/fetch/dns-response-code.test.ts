@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
-import { responseCode } from '#node/platform/fetch/dns-query.ts';
+import { readResponseCode } from '#node/platform/fetch/dns-query.ts';
 
-const codeFor = (packet: Packet): string => responseCode(decode(encode({ type: 'response', ...packet })));
+const codeFor = (packet: Packet): string => readResponseCode(decode(encode({ type: 'response', ...packet })));
 const ns = { type: 'NS', name: 'example', data: 'ns.example' } as const;
 const soa = { type: 'SOA', name: 'example', data: { mname: 'ns.example', rname: 'admin.example' } } as const;
 

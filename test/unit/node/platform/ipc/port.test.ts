@@ -77,22 +77,22 @@ function tables(): void {
 async function threads(callMain: CallMain): Promise<void> {
   // @ts-expect-error: the request of another method.
   await callMain('partnerKey', { ids: [] });
-  withOverrides<MainPort>(callMain, { areKept: () => true });
+  withOverrides<MainPort>(callMain, { areKeysStored: () => true });
   // @ts-expect-error: the wrong result.
-  withOverrides<MainPort>(callMain, { areKept: () => 'yes' });
+  withOverrides<MainPort>(callMain, { areKeysStored: () => 'yes' });
 }
 
 async function webmail(session: SessionParent, frontEnd: FrontEndParent, link: ServerClient): Promise<void> {
   // @ts-expect-error: no such method.
   await session.setNwe({ name: 'a', is: true });
   // @ts-expect-error: no such field.
-  await session.setNew({ nmae: 'a', is: true });
+  await session.setUnread({ nmae: 'a', is: true });
   // @ts-expect-error: its request is empty.
-  await session.items({ name: 'a' });
+  await session.listItems({ name: 'a' });
   // @ts-expect-error: only a session may call it.
   await frontEnd.closeAccount({});
   // @ts-expect-error: the route has another placeholder.
-  await link.getSeen({ params: { name: 'a' } });
+  await link.getReplicationCursor({ params: { name: 'a' } });
 }
 
 async function signIn(call: typeof callSession, session: SessionHandle): Promise<void> {
@@ -108,13 +108,13 @@ async function gateways(others: PeerProxyClient): Promise<void> {
 }
 
 async function jobs(pool: ProtectPool, sessions: SessionPool): Promise<void> {
-  const result = await pool.run({ spoolId: 'a', path: 'a' }, 'alone');
+  const result = await pool.run({ spoolId: 'a', path: 'a' }, 'dedicated');
   if (result.kind === 'done') result.report.report.spoolId satisfies string;
-  const outline = await pool.run({ lookAt: 'a' }, 'alone');
+  const outline = await pool.run({ outline: 'a' }, 'dedicated');
   // @ts-expect-error: the result of another kind of job.
   outline satisfies typeof result;
   // @ts-expect-error: no such field.
-  await pool.run({ spoolId: 'a', path: 'a', agian: true }, 'alone');
+  await pool.run({ spoolId: 'a', path: 'a', agian: true }, 'dedicated');
   await sessions.run({ operation: 'logIn', request: { pin: 'a', isManual: true } }, 1);
   // @ts-expect-error: the request of another operation.
   await sessions.run({ operation: 'sign', request: { pin: 'a', isManual: true } }, 1);

@@ -10,7 +10,7 @@ const TCP4 = 'c6336404 c0000219 9c40 0019';
 
 function clientOf(header: string | Buffer): string | null {
   const parsed = parseProxyHeader(Buffer.from(header));
-  return parsed.kind === 'header' ? (parsed.conveyed?.remoteAddress ?? null) : parsed.kind;
+  return parsed.kind === 'header' ? (parsed.clientAddresses?.remoteAddress ?? null) : parsed.kind;
 }
 
 it('spells each address in one way', () => {
@@ -82,7 +82,7 @@ it('waits for the whole of any header, and finds its end whatever follows', asyn
         Buffer.from(`PROXY TCP4 ${remoteAddress} ${localAddress} ${remotePort} ${localPort}\r\n`),
         proxyV2(0x21, 0x11, Buffer.from([...addresses, ...ports, ...tlvs.flat()])),
       ]) {
-        const expected = { kind: 'header', length: header.length, conveyed: { ...ends } };
+        const expected = { kind: 'header', length: header.length, clientAddresses: { ...ends } };
         assert.deepEqual(parseProxyHeader(Buffer.concat([header, rest])), expected);
         for (let end = 0; end < header.length; end++)
           assert.equal(clientOf(header.subarray(0, end)), 'incomplete');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 
 /**
  * A thread that holds 20 MB and needs `needsMb`. `pass` advances the clock, and returns the seconds in which memory was
@@ -13,7 +13,7 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
   let allocatedMb = needsMb + 10;
   const given: number[] = [];
   releaseMemoryWhenIdle(earlyMs, {
-    usedMs: () => usedMs,
+    cpuTimeMs: () => usedMs,
     memoryBytes: () => allocatedMb * 1e6,
     release() {
       allocatedMb = needsMb;
@@ -33,12 +33,12 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
 
 describe('a thread releases memory', () => {
   it('soon after it starts, and then not while it is idle', (t) => {
-    const pass = watched(t, AFTER_START_MS);
+    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual(pass(1000, { busyMs: 7 }), [2]);
   });
 
   it('after its start-up jobs', (t) => {
-    const pass = watched(t, AFTER_START_MS);
+    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS);
     assert.deepEqual([...pass(1, { busyMs: 200 }), ...pass(9)], [4]);
   });
 
@@ -55,7 +55,7 @@ describe('a thread releases memory', () => {
   });
 
   it('not for a few megabytes of a large heap', (t) => {
-    const pass = watched(t, AFTER_START_MS, 200);
+    const pass = watched(t, STARTUP_CHECK_INTERVALS_MS, 200);
     pass(2);
     assert.deepEqual([...pass(10, { growsMb: 1 }), ...pass(100)], []);
   });

@@ -20,7 +20,7 @@ describe('a lazily loaded function', () => {
     await assert.rejects(base('a/b'), ({ code, message }: NodeJS.ErrnoException) => {
       assert.match(message, /restart Sealgate.*no-such-file/);
       assert.doesNotMatch(code ?? '', /^ERR_/); // Such a code is not passed to another process.
-      return classifyFault(code) === 'elsewhere';
+      return classifyFault(code) === 'dependency';
     });
     file = 'node:path';
     assert.equal(await base('a/b'), 'b');

@@ -10,15 +10,15 @@ import {
   type RecordWriter,
 } from '#node/storage/decisions/record-writer.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-const key = boxPrivateKey(newBoxKey().privateKey);
+const key = importBoxPrivateKey(newBoxKey().privateKey);
 const openBox = async (box: Uint8Array): Promise<Uint8Array> => openWithPrivateKey(key, box);
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-records-'));
@@ -31,7 +31,7 @@ beforeEach(() => {
   folder = join(mkdtempSync(join(root, 'one-')), 'records');
   nowMs = 1_900_000_000_000;
   errors = [];
-  writeFileSync(join(root, 'decisions.pub'), rawPublicKey(key));
+  writeFileSync(join(root, 'decisions.pub'), exportRawPublicKey(key));
 });
 
 const writer = (
@@ -63,7 +63,7 @@ describe('decision records', () => {
     assert.deepEqual((await all()).sort(), ['first: Grüße', 'second', 'third']);
     const [file] = listRecordFiles(folder);
     assert.ok(!readFileSync(file!.path).includes('first'));
-    const other = boxPrivateKey(newBoxKey().privateKey);
+    const other = importBoxPrivateKey(newBoxKey().privateKey);
     await assert.rejects(readRecordLines(file!.path, async (box) => openWithPrivateKey(other, box)));
     assert.deepEqual(errors, []);
   });

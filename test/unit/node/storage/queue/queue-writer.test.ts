@@ -140,7 +140,12 @@ describe('the name of a copy', () => {
 describe('the listing', () => {
   it('is empty before the sending process has ever run', () => {
     rmSync(folder.layout.queueReady, { recursive: true });
-    assert.deepEqual(listQueue(folder.layout), { deferred: [], fresh: [], described: [], undescribed: [] });
+    assert.deepEqual(listQueue(folder.layout), {
+      deferred: [],
+      fresh: [],
+      journaled: [],
+      unjournaledIds: [],
+    });
   });
 
   it('lists untried messages by ID, and omits delivered messages and damaged lines', async () => {

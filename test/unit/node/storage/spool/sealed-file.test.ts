@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  boxPrivateKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
   sealToPublicKey,
@@ -23,7 +23,7 @@ import {
 import { writeChunksSync } from '#node/storage/spool/write-chunks.ts';
 
 const key = newBoxKey();
-const privateKey = boxPrivateKey(key.privateKey);
+const privateKey = importBoxPrivateKey(key.privateKey);
 const openBox = async (box: Uint8Array): Promise<Uint8Array> => openWithPrivateKey(privateKey, box);
 
 let folder: string;
@@ -75,7 +75,7 @@ describe('a sealed box', () => {
   it('opens only with its key, and only if it is unmodified', () => {
     const box = sealToPublicKey(key.publicKey, Buffer.from('secret'));
     assert.equal(openWithPrivateKey(privateKey, box).toString(), 'secret');
-    const other = boxPrivateKey(newBoxKey().privateKey);
+    const other = importBoxPrivateKey(newBoxKey().privateKey);
     assert.throws(() => openWithPrivateKey(other, box));
     for (let i = 0; i < box.length; i += 1) {
       const changed = Buffer.from(box);
@@ -108,7 +108,7 @@ describe('a sealed box', () => {
     const boxes = [key, other, key, other].map((k) => sealToPublicKey(k.publicKey, Buffer.from('secret')));
     assert.equal(new Set(boxes.map((box) => box.toString('hex'))).size, 4);
     assert.equal(openWithPrivateKey(privateKey, boxes[2]!).toString(), 'secret');
-    assert.equal(openWithPrivateKey(boxPrivateKey(other.privateKey), boxes[3]!).toString(), 'secret');
+    assert.equal(openWithPrivateKey(importBoxPrivateKey(other.privateKey), boxes[3]!).toString(), 'secret');
   });
 });
 

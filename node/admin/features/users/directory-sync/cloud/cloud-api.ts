@@ -21,14 +21,14 @@ const PAUSE_MS_MAX = 3 * MINUTE_MS; // Other directories wait for this one. A lo
 const READ_MS_MAX = 60 * MINUTE_MS;
 const RENEW_EARLY_MS = 5 * MINUTE_MS;
 
-export type CloudFinding = 'sign-in' | 'secret-expired' | 'permission' | 'throttled' | 'other';
+export type CloudFailureReason = 'sign-in' | 'secret-expired' | 'permission' | 'throttled' | 'other';
 
 export class CloudFailure extends Error {
-  /** The network failure, if there was no response. */
-  readonly reason: CloudFinding | FetchFailure;
+  /** The kind of API error, or the network failure if there was no response. */
+  readonly reason: CloudFailureReason | FetchFailure;
   readonly retryAtMs: number | undefined;
 
-  constructor(reason: CloudFinding | FetchFailure, message: string, retryAtMs?: number) {
+  constructor(reason: CloudFailureReason | FetchFailure, message: string, retryAtMs?: number) {
     super(message);
     this.reason = reason;
     this.retryAtMs = retryAtMs;
@@ -53,11 +53,11 @@ export interface CloudProtocol {
   readonly apiUrl: string;
   readonly tokenUrl: string;
   /** The form that requests an access token. */
-  grant(nowMs: number): Record<string, string>;
+  buildGrant(nowMs: number): Record<string, string>;
   /** Explains a rejected grant from the response's `error` and `error_description` (RFC 6749 §5.2). */
-  signInFailure(error: string, description: string): CloudFailure;
+  toSignInFailure(error: string, description: string): CloudFailure;
   /** What to grant when the API responds with 403. */
-  readonly permissions: string;
+  readonly permissionAdvice: string;
 }
 
 export interface CloudApi {
@@ -124,7 +124,7 @@ export function createCloudApi(
   const deadlineMs = nowMs() + READ_MS_MAX;
   const limitConcurrency = concurrencyLimit(CONCURRENT_REQUESTS_MAX);
   const tokenLock = new Lock();
-  let paused: Promise<unknown> = Promise.resolve();
+  let backoffDone: Promise<unknown> = Promise.resolve();
   let token: { readonly text: string; readonly renewAtMs: number } | null = null;
   let isClosed = false;
 
@@ -135,16 +135,16 @@ export function createCloudApi(
       const message = `the provider is throttling requests and asks to wait ${Math.round(ms / MINUTE_MS)} minutes`;
       throw new CloudFailure('throttled', message, nowMs() + ms);
     }
-    paused = Promise.all([paused, pause(ms)]);
+    backoffDone = Promise.all([backoffDone, pause(ms)]);
   }
 
   type Request = Pick<ExchangeRequest, 'method' | 'headers' | 'body'>;
 
-  /** `request` is built for each attempt, because a token or an assertion may expire during a pause. */
-  async function send(url: string, request: () => Promise<Request>): Promise<ApiResponse> {
+  /** `buildRequest` is built for each attempt, because a token or an assertion may expire during a pause. */
+  async function send(url: string, buildRequest: () => Promise<Request>): Promise<ApiResponse> {
     let failedConnections = 0;
     for (let attempt = 1; ; attempt += 1) {
-      await paused;
+      await backoffDone;
       if (isClosed) throw new CloudFailure('other', 'the read has ended');
       if (nowMs() > deadlineMs)
         throw new CloudFailure('other', 'reading took more than an hour: set a filter');
@@ -154,7 +154,7 @@ export function createCloudApi(
         timeoutMs: REQUEST_TIMEOUT_MS,
         bytesMax: RESPONSE_BYTES_MAX,
         ...(authority !== null && { trust: authority }),
-        ...(await request()),
+        ...(await buildRequest()),
       });
       if (result.kind !== 'ok') {
         const isTransient = result.kind === 'timeout' || result.kind === 'failed';
@@ -165,10 +165,10 @@ export function createCloudApi(
         continue;
       }
       const response = { status: result.status, body: parseJson(result.bytes) };
-      const isLast = !retries || attempt >= ATTEMPTS_MAX;
+      const isLastAttempt = !retries || attempt >= ATTEMPTS_MAX;
       if (isThrottled(response)) {
-        if (isLast) throw new CloudFailure('throttled', 'the provider is throttling requests');
-      } else if (response.status < 500 || isLast) return response;
+        if (isLastAttempt) throw new CloudFailure('throttled', 'the provider is throttling requests');
+      } else if (response.status < 500 || isLastAttempt) return response;
       backOff(result.headers['retry-after']?.[0], attempt);
     }
   }
@@ -179,15 +179,16 @@ export function createCloudApi(
       const { status, body } = await send(protocol.tokenUrl, async () => ({
         method: 'POST',
         headers: { 'content-type': 'application/x-www-form-urlencoded' },
-        body: Buffer.from(new URLSearchParams(protocol.grant(nowMs())).toString()),
+        body: Buffer.from(new URLSearchParams(protocol.buildGrant(nowMs())).toString()),
       }));
       if (status !== 200) {
         const refusal = status < 500 ? tokenErrorSchema.safeParse(body).data : undefined;
-        if (refusal) throw protocol.signInFailure(refusal.error, refusal.error_description);
+        if (refusal) throw protocol.toSignInFailure(refusal.error, refusal.error_description);
         throw new CloudFailure('other', `${new URL(protocol.tokenUrl).host}: status ${status}`);
       }
       const { access_token: text, expires_in: seconds } = parseApiResponse(tokenSchema, body);
-      token = { text, renewAtMs: nowMs() + Math.max(seconds * 1000 - RENEW_EARLY_MS, seconds * 500) };
+      const lifetimeMs = seconds * 1000;
+      token = { text, renewAtMs: nowMs() + Math.max(lifetimeMs - RENEW_EARLY_MS, lifetimeMs / 2) };
       return text;
     });
 
@@ -196,25 +197,25 @@ export function createCloudApi(
     if (url?.origin !== protocol.apiUrl)
       throw new CloudFailure('other', 'the link to the next page leads to another server');
     let usedToken = '';
-    const request = async (): Promise<Request> => {
+    const buildRequest = async (): Promise<Request> => {
       usedToken = await getAccessToken();
       const headers = { authorization: `Bearer ${usedToken}`, accept: 'application/json' };
       if (body === undefined) return { method: 'GET', headers };
       const json = Buffer.from(JSON.stringify(body));
       return { method: 'POST', headers: { ...headers, 'content-type': 'application/json' }, body: json };
     };
-    let response = await send(url.href, request);
+    let response = await send(url.href, buildRequest);
     // A token can be revoked before it expires.
     if (response.status === 401) {
       if (token?.text === usedToken) token = null;
-      response = await send(url.href, request);
+      response = await send(url.href, buildRequest);
     }
     const { status } = response;
     if (status === 200 || expected.includes(status)) return response;
     const message = sanitiseProviderText(apiErrorSchema.safeParse(response.body).data?.error.message ?? '');
     const detail = `status ${status} for ${url.pathname}${message && `: ${message}`}`;
     if (status !== 401 && status !== 403) throw new CloudFailure('other', detail);
-    throw new CloudFailure('permission', `access is denied: ${protocol.permissions} (${detail})`);
+    throw new CloudFailure('permission', `access is denied: ${protocol.permissionAdvice} (${detail})`);
   };
 
   return {
@@ -234,14 +235,17 @@ export interface Page<T> {
   readonly next: string | undefined;
 }
 
-/** Reads from `first` to the last page. A page may be empty without being the last. */
-export async function readAllPages<T>(first: Page<T>, read: (url: string) => Promise<Page<T>>): Promise<T[]> {
-  const items = [...first.items];
+/** Reads from `firstPage` to the last page. A page may be empty without being the last. */
+export async function readAllPages<T>(
+  firstPage: Page<T>,
+  fetchPage: (url: string) => Promise<Page<T>>,
+): Promise<T[]> {
+  const items = [...firstPage.items];
   const seen = new Set<string>();
-  for (let { next } = first; next !== undefined; ) {
+  for (let { next } = firstPage; next !== undefined; ) {
     if (seen.has(next)) throw new CloudFailure('other', 'the provider returns the same page again');
     seen.add(next);
-    const page = await read(next);
+    const page = await fetchPage(next);
     for (const item of page.items) items.push(item);
     if (items.length > ITEMS_MAX)
       throw new CloudFailure('other', `more than ${ITEMS_MAX} entries: set a filter`);

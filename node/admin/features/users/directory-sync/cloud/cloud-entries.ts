@@ -41,7 +41,7 @@ export interface CloudContents {
   readonly unknownMailboxes: readonly CloudUser[];
 }
 
-const ACCOUNT_DISABLED = 514;
+const ACCOUNT_DISABLED = 514; // userAccountControl: NORMAL_ACCOUNT | ACCOUNTDISABLE
 
 /** RFC 4514 §2.4, and the characters that lists treat as separators. */
 const escapeDnValue = (value: string): string =>
@@ -62,25 +62,25 @@ function toEntry(dn: string, addresses: readonly string[], values: Record<string
   return { dn, attributes: Object.fromEntries(attributes) };
 }
 
-/** Lists keep users and groups under one kind of key, so the members of a group named `jo@example.org` would get Jo's groups. */
+/** Lists keep users and groups under one kind of key, so a group named like a user's address must be renamed. */
 function withDistinctName(group: CloudGroup): CloudGroup {
   const key = entryKey(toSingleLine(group.name ?? ''));
   const isForeignAddress = /@\S+\.\S+$/.test(key) && !group.addresses.map(entryKey).includes(key);
   return isForeignAddress ? { ...group, name: `${group.name} (group)` } : group;
 }
 
-/** `sameNames` lists the names that several groups have. Rules cannot tell such groups apart. */
+/** `duplicateNames` lists the names that several groups have. Rules cannot tell such groups apart. */
 export function toDirectoryEntries({ users, groups }: CloudContents) {
   const usersById = new Map(users.map((user) => [user.id, user]));
   const groupsById = new Map(groups.map((group) => [group.id, withDistinctName(group)]));
   const nameKey = ({ name }: CloudGroup): string => entryKey(toSingleLine(name ?? ''));
-  const named = [...groupsById.values()].filter((group) => nameKey(group) !== '');
-  const byName = Map.groupBy(named, nameKey);
+  const namedGroups = [...groupsById.values()].filter((group) => nameKey(group) !== '');
+  const byName = Map.groupBy(namedGroups, nameKey);
   // Lists refer to a nested group by name. If that could mean another group or a user, its members take its place.
   const isReferable = (group: CloudGroup): boolean =>
     byName.get(nameKey(group))?.length === 1 && !nameKey(group).includes('@');
-  const inGroups = new Set<CloudUser>();
-  const groupEntries = named.map((group) => {
+  const groupedUsers = new Set<CloudUser>();
+  const groupEntries = namedGroups.map((group) => {
     const ids = new Set(group.members);
     const addresses = [...group.addresses];
     const dns: string[] = [];
@@ -88,7 +88,7 @@ export function toDirectoryEntries({ users, groups }: CloudContents) {
       const user = usersById.get(id);
       const nested = groupsById.get(id);
       if (user) {
-        inGroups.add(user);
+        groupedUsers.add(user);
         dns.push(userDn(user));
       } else if (nested && isReferable(nested)) dns.push(groupDn(nested));
       else if (nested) {
@@ -99,7 +99,7 @@ export function toDirectoryEntries({ users, groups }: CloudContents) {
     return toEntry(groupDn(group), addresses, { member: dns });
   });
   const userEntries = [...usersById.values()]
-    .filter((user) => user.state !== 'external' || inGroups.has(user))
+    .filter((user) => user.state !== 'external' || groupedUsers.has(user))
     .map((user) =>
       toEntry(userDn(user), user.addresses, {
         ...user.attributes,
@@ -108,8 +108,8 @@ export function toDirectoryEntries({ users, groups }: CloudContents) {
         userAccountControl: user.state === 'active' ? null : ACCOUNT_DISABLED,
       }),
     );
-  const sameNames = [...byName.values()].flatMap(([first, second]) => (second ? [first!.name!] : []));
-  return { people: userEntries, groups: groupEntries, sameNames };
+  const duplicateNames = [...byName.values()].flatMap(([first, second]) => (second ? [first!.name!] : []));
+  return { people: userEntries, groups: groupEntries, duplicateNames };
 }
 
 export interface Member {

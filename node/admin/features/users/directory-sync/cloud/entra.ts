@@ -21,12 +21,12 @@ import {
 } from './cloud-entries.ts';
 import { parseEntraCredential, signAssertion } from './credentials.ts';
 
-type Entra = Extract<CloudDirectory, { provider: 'entra' }>;
+type EntraDirectory = Extract<CloudDirectory, { provider: 'entra' }>;
 
 const PAGE_SIZE = 999;
 const BATCH_SIZE = 20;
 const PROBE_ACCOUNTS = 5;
-const PERMISSIONS =
+const PERMISSION_ADVICE =
   'grant the application permissions User.Read.All and GroupMember.Read.All, with admin consent';
 
 /** By AADSTS error code. */
@@ -41,7 +41,7 @@ const SIGN_IN_CAUSES: Readonly<Record<string, string>> = {
 };
 
 /** `cloud.secret` is plaintext. */
-export function entraProtocol(cloud: Entra): CloudProtocol {
+export function entraProtocol(cloud: EntraDirectory): CloudProtocol {
   const { signInUrl, apiUrl } = resolveEndpoints(cloud);
   const { tenant, clientId } = cloud;
   const tokenUrl = `${signInUrl}/${tenant}/oauth2/v2.0/token`;
@@ -64,14 +64,14 @@ export function entraProtocol(cloud: Entra): CloudProtocol {
   return {
     apiUrl,
     tokenUrl,
-    permissions: PERMISSIONS,
-    grant: (nowMs) => ({
+    permissionAdvice: PERMISSION_ADVICE,
+    buildGrant: (nowMs) => ({
       grant_type: 'client_credentials',
       client_id: clientId,
       scope: `${apiUrl}/.default`,
       ...clientAuthentication(nowMs),
     }),
-    signInFailure(error, description) {
+    toSignInFailure(error, description) {
       const code = /^AADSTS(\d+)/.exec(description)?.[1] ?? '';
       if (code === '7000222')
         return new CloudFailure(
@@ -103,21 +103,25 @@ const PROPERTIES = new Map([
   ['sn', 'surname'],
 ]);
 
-const text = z.string().nullish();
-const addressFields = { id: z.string().min(1), mail: text, proxyAddresses: z.array(z.string()).nullish() };
+const optionalString = z.string().nullish();
+const addressFields = {
+  id: z.string().min(1),
+  mail: optionalString,
+  proxyAddresses: z.array(z.string()).nullish(),
+};
 const userSchema = z.looseObject({
   ...addressFields,
-  displayName: text,
-  userType: text,
+  displayName: optionalString,
+  userType: optionalString,
   accountEnabled: z.boolean().nullish(),
   onPremisesExtensionAttributes: z.record(z.string(), z.unknown()).nullish(),
-  employeeOrgData: z.object({ division: text, costCenter: text }).nullish(),
+  employeeOrgData: z.object({ division: optionalString, costCenter: optionalString }).nullish(),
 });
-const groupSchema = z.object({ ...addressFields, displayName: text, visibility: text });
-const memberSchema = z.object({ id: z.string().min(1), '@odata.type': z.string(), mail: text });
+const groupSchema = z.object({ ...addressFields, displayName: optionalString, visibility: optionalString });
+const memberSchema = z.object({ id: z.string().min(1), '@odata.type': z.string(), mail: optionalString });
 // Graph's reference shows the purpose both as a string and as an object.
 const mailboxSchema = z.object({
-  userPurpose: text.or(z.object({ value: text }).transform(({ value }) => value)),
+  userPurpose: optionalString.or(z.object({ value: optionalString }).transform(({ value }) => value)),
 });
 const batchSchema = z.object({
   responses: z.array(
@@ -131,13 +135,13 @@ const batchSchema = z.object({
 });
 
 function createPager<T>(api: CloudApi, itemSchema: z.ZodType<T>, isSample: boolean) {
-  const schema = z.object({ value: z.array(itemSchema), '@odata.nextLink': text });
+  const schema = z.object({ value: z.array(itemSchema), '@odata.nextLink': optionalString });
   const toPage = ({ body }: ApiResponse): Page<T> => {
     const page = parseApiResponse(schema, body);
     return { items: page.value, next: isSample ? undefined : (page['@odata.nextLink'] ?? undefined) };
   };
-  return (first: ApiResponse): Promise<T[]> =>
-    readAllPages(toPage(first), (url) => api.call(url).then(toPage));
+  return (firstResponse: ApiResponse): Promise<T[]> =>
+    readAllPages(toPage(firstResponse), (url) => api.call(url).then(toPage));
 }
 
 /** `SMTP:` marks the primary address. The sign-in name is never used, since it may merely look like an address. */
@@ -150,15 +154,15 @@ function collectAddresses({ mail, proxyAddresses }: z.infer<typeof groupSchema>)
 }
 
 /** Gets the paths in JSON batches. A request that fails within its batch is repeated on its own, with the usual retries. */
-async function getAll<T>(
+async function getBatched<T>(
   api: CloudApi,
   paths: readonly string[],
   expected: readonly number[],
-  read: (response: ApiResponse, index: number) => T | Promise<T>,
+  handleResponse: (response: ApiResponse, index: number) => T | Promise<T>,
 ): Promise<T[]> {
-  const getBatch = async (from: number): Promise<T[]> => {
+  const getBatch = async (start: number): Promise<T[]> => {
     const requests = paths
-      .slice(from, from + BATCH_SIZE)
+      .slice(start, start + BATCH_SIZE)
       .map((url, offset) => ({ id: `${offset}`, method: 'GET', url }));
     const { responses } = parseApiResponse(
       batchSchema,
@@ -173,7 +177,10 @@ async function getAll<T>(
       requests.map(async ({ id, url }, offset) => {
         const { status = 500, body } = responses.find((response) => response.id === id) ?? {};
         const isFinal = status === 200 || (status < 500 && expected.includes(status));
-        return read(isFinal ? { status, body } : await api.call(`/v1.0${url}`, { expected }), from + offset);
+        return handleResponse(
+          isFinal ? { status, body } : await api.call(`/v1.0${url}`, { expected }),
+          start + offset,
+        );
       }),
     );
   };
@@ -184,7 +191,7 @@ async function getAll<T>(
   return (await Promise.all(starts.map(getBatch))).flat();
 }
 
-const listPath = (
+const buildListPath = (
   resource: string,
   properties: readonly string[],
   filter: string,
@@ -204,11 +211,11 @@ async function readUsers(
     .map((name) => [name, PROPERTIES.get(name.toLowerCase()) ?? name] as const);
   const attributes = Object.entries({ ...Object.fromEntries(additional), ...ATTRIBUTES });
   const properties = [...Object.keys(userSchema.shape), ...attributes.map(([, property]) => property)];
-  const first = await api.call(listPath('users', properties, peopleFilter));
-  const users = await createPager(api, userSchema, sampleSize !== undefined)(first);
+  const firstResponse = await api.call(buildListPath('users', properties, peopleFilter));
+  const users = await createPager(api, userSchema, sampleSize !== undefined)(firstResponse);
   // With only User.ReadBasic.All, Graph omits the state instead of refusing.
   if (users.length > 0 && users.every(({ accountEnabled }) => typeof accountEnabled !== 'boolean'))
-    throw new CloudFailure('permission', `the state of the accounts is not visible: ${PERMISSIONS}`);
+    throw new CloudFailure('permission', `the state of the accounts is not visible: ${PERMISSION_ADVICE}`);
   return users.flatMap((user): CloudUser[] => {
     const addresses = collectAddresses(user);
     if (addresses.length === 0) return [];
@@ -226,7 +233,7 @@ async function readUsers(
 }
 
 /** The accounts of these mailboxes are disabled although they are in use. */
-const MAILBOXES_IN_USE = ['shared', 'room', 'equipment', 'linked'];
+const SHARED_MAILBOX_PURPOSES = ['shared', 'room', 'equipment', 'linked'];
 
 /** Only Exchange Online knows what a mailbox is for. It responds with 404 for an account that has none there. */
 async function withSharedMailboxes(api: CloudApi, users: readonly CloudUser[]) {
@@ -236,32 +243,34 @@ async function withSharedMailboxes(api: CloudApi, users: readonly CloudUser[]) {
   const paths = queried.map(
     ({ id }) => `/users/${encodeURIComponent(id)}/mailboxSettings?$select=userPurpose`,
   );
-  const responses = await getAll(api, paths, [401, 403, 404, 500, 502, 503, 504], (response) => response);
+  const responses = await getBatched(api, paths, [401, 403, 404, 500, 502, 503, 504], (response) => response);
   const statuses = new Set(responses.map(({ status }) => status));
   if ((statuses.has(401) || statuses.has(403)) && !statuses.has(200))
     throw new CloudFailure(
       'permission',
       'shared mailboxes cannot be recognised: grant the application permission MailboxSettings.Read, or turn their recognition off',
     );
-  const inUse = new Set<CloudUser>();
+  const sharedMailboxes = new Set<CloudUser>();
   const unknownMailboxes: CloudUser[] = [];
   for (const [index, user] of disabled.entries()) {
     const { status, body } = responses[index]!;
     if (status === 404) continue;
     const purpose = status === 200 ? parseApiResponse(mailboxSchema, body).userPurpose : null;
     if (!purpose) unknownMailboxes.push(user);
-    else if (MAILBOXES_IN_USE.includes(purpose)) inUse.add(user);
+    else if (SHARED_MAILBOX_PURPOSES.includes(purpose)) sharedMailboxes.add(user);
   }
   const updatedUsers = users.map(
-    (user): CloudUser => (inUse.has(user) ? { ...user, state: 'active' } : user),
+    (user): CloudUser => (sharedMailboxes.has(user) ? { ...user, state: 'active' } : user),
   );
   return { users: updatedUsers, unknownMailboxes };
 }
 
 async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuery) {
   const isSample = sampleSize !== undefined;
-  const first = await api.call(listPath('groups', Object.keys(groupSchema.shape), groupsFilter, sampleSize));
-  const listed = await createPager(api, groupSchema, isSample)(first);
+  const firstResponse = await api.call(
+    buildListPath('groups', Object.keys(groupSchema.shape), groupsFilter, sampleSize),
+  );
+  const listed = await createPager(api, groupSchema, isSample)(firstResponse);
   const hidden = new Map(
     listed
       .filter((group) => group.visibility?.toLowerCase() === 'hiddenmembership')
@@ -271,7 +280,7 @@ async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuer
   const readAllMembers = createPager(api, memberSchema, isSample);
   const readMembers = async (id: string, response: ApiResponse): Promise<Member[]> => {
     if (response.status === 403 && !hidden.has(id))
-      throw new CloudFailure('permission', `the members of a group are not visible: ${PERMISSIONS}`);
+      throw new CloudFailure('permission', `the members of a group are not visible: ${PERMISSION_ADVICE}`);
     // With 404, the group has been deleted since it was listed.
     const members = response.status === 200 ? await readAllMembers(response) : [];
     if (members.length === 0 && hidden.has(id)) hiddenGroups.push(hidden.get(id)?.displayName ?? id);
@@ -290,12 +299,18 @@ async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuer
       addresses: collectAddresses(group),
     })),
     (ids) =>
-      getAll(api, ids.map(membersPath), [403, 404], (response, index) => readMembers(ids[index]!, response)),
+      getBatched(api, ids.map(membersPath), [403, 404], (response, index) =>
+        readMembers(ids[index]!, response),
+      ),
   );
   return { ...result, hiddenGroups };
 }
 
-export async function readEntra(api: CloudApi, cloud: Entra, query: CloudQuery): Promise<CloudContents> {
+export async function readEntra(
+  api: CloudApi,
+  cloud: EntraDirectory,
+  query: CloudQuery,
+): Promise<CloudContents> {
   const accounts = (await readUsers(api, query)).slice(0, query.sampleSize);
   const { users, unknownMailboxes } = cloud.readsMailboxes
     ? await withSharedMailboxes(api, accounts)

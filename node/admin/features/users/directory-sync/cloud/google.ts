@@ -24,7 +24,7 @@ const SCOPES = ['user', 'group'].map(
 );
 const PAGE_SIZES = { users: 500, groups: 200, members: 200 };
 
-function signInFailure(error: string, description: string): CloudFailure {
+function toSignInFailure(error: string, description: string): CloudFailure {
   const detail = `(${sanitiseProviderText(description || error)})`;
   if (error === 'unauthorized_client' || error === 'access_denied')
     return new CloudFailure(
@@ -52,34 +52,42 @@ export function googleProtocol(cloud: Extract<CloudDirectory, { provider: 'googl
   return {
     apiUrl,
     tokenUrl,
-    signInFailure,
-    permissions: 'enable the Admin SDK API, and give the administrator a role that may read users and groups',
-    grant: (nowMs) => ({
+    toSignInFailure,
+    permissionAdvice:
+      'enable the Admin SDK API, and give the administrator a role that may read users and groups',
+    buildGrant: (nowMs) => ({
       grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
       assertion: signAssertion(key, { alg: 'RS256', kid: keyId }, claims, nowMs),
     }),
   };
 }
 
-const text = z.string().optional();
-const flag = z.boolean().optional();
-const aliases = {
+const optionalString = z.string().optional();
+const optionalBoolean = z.boolean().optional();
+const aliasFields = {
   aliases: z.array(z.string()).default([]),
   nonEditableAliases: z.array(z.string()).default([]),
 };
 const userSchema = z.object({
   id: z.string().min(1),
   primaryEmail: z.string(),
-  ...aliases,
-  suspended: flag,
-  archived: flag,
-  name: z.object({ fullName: text, givenName: text, familyName: text }).default({}),
-  orgUnitPath: text,
+  ...aliasFields,
+  suspended: optionalBoolean,
+  archived: optionalBoolean,
+  name: z
+    .object({ fullName: optionalString, givenName: optionalString, familyName: optionalString })
+    .default({}),
+  orgUnitPath: optionalString,
   organizations: z.array(z.record(z.string(), z.unknown())).default([]),
-  phones: z.array(z.object({ type: text, value: text })).default([]),
+  phones: z.array(z.object({ type: optionalString, value: optionalString })).default([]),
 });
-const groupSchema = z.object({ id: z.string().min(1), email: z.string(), name: text, ...aliases });
-const memberSchema = z.object({ id: text, email: text, type: text });
+const groupSchema = z.object({
+  id: z.string().min(1),
+  email: z.string(),
+  name: optionalString,
+  ...aliasFields,
+});
+const memberSchema = z.object({ id: optionalString, email: optionalString, type: optionalString });
 
 interface Listing<T> {
   readonly resource: keyof typeof PAGE_SIZES;
@@ -90,7 +98,11 @@ interface Listing<T> {
   readonly expected?: readonly number[];
 }
 
-async function list<T>(api: CloudApi, listing: Listing<T>, sampleSize: number | undefined): Promise<T[]> {
+async function fetchList<T>(
+  api: CloudApi,
+  listing: Listing<T>,
+  sampleSize: number | undefined,
+): Promise<T[]> {
   const { resource, path, item, parameters, expected = [] } = listing;
   const query = new URLSearchParams({
     ...parameters,
@@ -99,7 +111,10 @@ async function list<T>(api: CloudApi, listing: Listing<T>, sampleSize: number | 
   });
   const url = `/admin/directory/v1/${path}?${query}`;
   // An empty list is omitted, so only `kind` distinguishes it from an unrelated response.
-  const schema = z.looseObject({ kind: z.literal(`admin#directory#${resource}`), nextPageToken: text });
+  const schema = z.looseObject({
+    kind: z.literal(`admin#directory#${resource}`),
+    nextPageToken: optionalString,
+  });
   const toPage = (body: unknown): Page<T> => {
     const page = parseApiResponse(schema, body);
     const token = sampleSize === undefined && page.nextPageToken;
@@ -113,19 +128,19 @@ async function list<T>(api: CloudApi, listing: Listing<T>, sampleSize: number | 
 
 function toCloudUser(user: z.infer<typeof userSchema>): CloudUser {
   const { id, name, organizations, phones, orgUnitPath } = user;
-  const job = organizations.find(({ primary }) => primary === true) ?? organizations[0] ?? {};
+  const organization = organizations.find(({ primary }) => primary === true) ?? organizations[0] ?? {};
   return {
     id,
     name: name.fullName ?? '',
     state: user.suspended || user.archived ? 'disabled' : 'active',
     addresses: [user.primaryEmail, ...user.aliases, ...user.nonEditableAliases],
     attributes: {
-      department: job.department,
-      title: job.title,
-      company: job.name,
-      employeeType: job.description,
-      costCenter: job.costCenter,
-      location: job.location,
+      department: organization.department,
+      title: organization.title,
+      company: organization.name,
+      employeeType: organization.description,
+      costCenter: organization.costCenter,
+      location: organization.location,
       orgUnitPath,
       givenName: name.givenName,
       sn: name.familyName,
@@ -142,7 +157,7 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
     filter: string,
   ): Promise<T[]> => {
     const parameters = { customer: 'my_customer', ...(filter && { query: filter }) };
-    return list(api, { resource, path: resource, item, parameters }, sampleSize);
+    return fetchList(api, { resource, path: resource, item, parameters }, sampleSize);
   };
   const users = (await listAll('users', userSchema, peopleFilter)).map(toCloudUser);
   const listed = (await listAll('groups', groupSchema, groupsFilter)).map((group) => ({
@@ -159,7 +174,11 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
     const path = `groups/${encodeURIComponent(group)}/members`;
     // A group may have been deleted since it was listed, and another customer's cannot be read.
     const expected = possiblyForeign.has(group) ? [403, 404] : [404];
-    const members = await list(api, { resource: 'members', path, item: memberSchema, expected }, sampleSize);
+    const members = await fetchList(
+      api,
+      { resource: 'members', path, item: memberSchema, expected },
+      sampleSize,
+    );
     return members.flatMap(({ email = '', id = email, type }): Member[] => {
       if (type === 'CUSTOMER') return allUsers; // "All users in the organisation".
       // A user whom the filter left out stays out.

@@ -67,7 +67,7 @@ before(async () => {
   fakeHost(web);
   await seed();
   const scope = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
-  const { token } = await web.services.tokens.make(
+  const { token } = await web.services.tokens.create(
     { name: 'all', scope, days: 1, organisation: null },
     web.by(),
   );
@@ -115,9 +115,7 @@ async function seed(): Promise<void> {
     await web.admin.mutate(procedure, { ...input, reason });
   await web.admin.mutate('mailbox.send', { from: 'ben@example.org', to: [address] });
   ids.demoMessage = (await eventually('no message', async () => (await web.services.mailbox!.list())[0])).id;
-  ids.key = (
-    await web.services.residentKeys.plan({ step: 'import', select: [address], force: false })
-  )[0]!.keyId;
+  ids.key = (await web.services.hsmKeys.plan({ step: 'import', select: [address], force: false }))[0]!.keyId;
   const { version, published } = await policyState(web);
   await web.admin.mutate('policy.saveDraft', { book: { ...published!.book, detachKeys: true }, version });
 }

@@ -27,8 +27,8 @@ let around: { before?: () => Promise<void>; after?: () => void } = {};
 before(async () => {
   serverA = await runningWeb();
   const { services, deps } = serverA;
-  const { enroll } = services.people;
-  services.people.enroll = async (request, by) => {
+  const { enroll } = services.users;
+  services.users.enroll = async (request, by) => {
     await around.before?.();
     await enroll(request, by);
     around.after?.();
@@ -44,7 +44,7 @@ after(async () => {
 const by = (name: string) => serverA.by(name === 'cli' ? name : `operator/${name}`);
 
 const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensService(serverA.deps).make({ name: 'test', scope, days: 30, organisation }, by(maker));
+  tokensService(serverA.deps).create({ name: 'test', scope, days: 30, organisation }, by(maker));
 
 async function call(
   token: string,

@@ -4,7 +4,7 @@ import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-id
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer, explicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { announcedCapabilities, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
+import { encodeAnnouncedCapabilities, readCapabilities } from '#node/formats/crypto/cms/capabilities.ts';
 import {
   allSupportPostQuantum,
   chooseEncryptionAlgorithms,
@@ -51,14 +51,14 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
   });
 
   it('reads our own list as an external user would', () => {
-    assert.deepEqual(chosen(readCapabilities(readBer(announcedCapabilities()))), [
+    assert.deepEqual(chosen(readCapabilities(readBer(encodeAnnouncedCapabilities()))), [
       'aes-256-gcm',
       'rsa-oaep-sha1',
     ]);
   });
 
   it('is post-quantum if all announced both ML-KEM and ML-DSA, as we do', () => {
-    const ours = readCapabilities(readBer(announcedCapabilities()));
+    const ours = readCapabilities(readBer(encodeAnnouncedCapabilities()));
     assert.equal(allSupportPostQuantum([ours]), true);
     assert.equal(allSupportPostQuantum([ours, null]), false);
     assert.equal(allSupportPostQuantum([plain(OID.mlDsa65, OID.mlDsa87)]), false);

@@ -21,7 +21,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 import { fuzzCases, fuzzSeed } from '#test/support/fault/mutation.ts';
@@ -95,7 +95,7 @@ function mutated(original: Buffer, other: Buffer, random: (below: number) => num
 function enveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
   const { certificate } = users.person(kind);
   const recipients = [{ certificate, transport: 'rsa-oaep-sha256', namedBy: 'issuer-and-serial' }] as const;
-  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: cipher }));
+  return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: cipher }));
 }
 
 function compressed(): Buffer {

@@ -3,7 +3,7 @@ import { createHash, createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
@@ -62,7 +62,7 @@ async function run(): Promise<void> {
   const detached = await signDetached(watched(content.chunks()), request);
   const verified = readSigned({ cms: [detached], detached: watched(content.chunks()) });
   const signed = await signOpaque(content, request);
-  const enveloped = envelop(signed, { recipients, algorithm: cipher as 'aes-256-cbc' });
+  const enveloped = createEnvelope(signed, { recipients, algorithm: cipher as 'aes-256-cbc' });
   const hash = createHash('sha256');
   let openedBytes = 0;
   const opened = await openEnvelope({

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import type { SendTransport } from '#node/formats/crypto/cms/key-transport.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
@@ -92,7 +92,7 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
     const user = users.person('x25519');
     const { certificate } = user;
     const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
-    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const opened = await open(users, user, cms);
     assert.equal(opened.outcome, 'opened');
     assert.deepEqual(opened.content, MAIL);
@@ -166,7 +166,7 @@ describe('messages encrypted here', () => {
       it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${namedBy}`, async () => {
         const user = users.person(kind);
         const recipients = [{ certificate: user.certificate, transport, namedBy }];
-        const content = envelop(chunkedContent(MAIL, 13), { recipients, algorithm });
+        const content = createEnvelope(chunkedContent(MAIL, 13), { recipients, algorithm });
         const cms = toBuffer(content);
         assert.deepEqual(toBuffer(content), cms, 'walked over again, the same');
         writeFileSync(users.path('p7m'), cms);
@@ -188,7 +188,7 @@ describe('messages encrypted here', () => {
       transport: 'rsa-pkcs1' as const,
       namedBy: 'issuer-and-serial' as const,
     }));
-    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
+    const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
     writeFileSync(users.path('p7m'), cms);
     for (const kind of kinds) {
       users.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { chunkedContent, MAIL, open, read, request } from '#test/support/node/formats/crypto/cms/messages.ts';
@@ -41,7 +41,7 @@ function enveloped(algorithm: ContentAlgorithm): Buffer {
   const recipients = [
     { certificate: alice.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm }));
+  return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm }));
 }
 
 describe('gpgsm', () => {

@@ -10,7 +10,7 @@ import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer, implicit, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { readEncapsulation } from '#node/formats/crypto/cms/key-encapsulation.ts';
 import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
@@ -60,7 +60,7 @@ describe('a message to an ML-KEM key', () => {
       const recipient = kemRecipient(type);
       for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
         const recipients = [{ certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy } as const];
-        const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+        const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
         const report = await opened(cms, recipient);
         assert.equal(report.text, MAIL.toString());
         assert.deepEqual(report.algorithms, ['AES-256-GCM', `${type.toUpperCase()}, AES-256 key wrap`]);
@@ -74,7 +74,7 @@ describe('a message to an ML-KEM key', () => {
     const recipients = [
       { certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
     ];
-    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const whole = await opened(cms, recipient);
     const at = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
     for (const place of [at, cms.length - MAIL.length - 70]) {

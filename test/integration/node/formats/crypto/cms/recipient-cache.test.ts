@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
@@ -21,7 +21,7 @@ function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
   const recipients = named.map(
     ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
   );
-  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+  return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
 }
 
 async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: RecipientCache) {

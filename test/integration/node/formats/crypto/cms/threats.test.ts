@@ -25,10 +25,10 @@ import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { type ContentAlgorithm, newSendCipher } from '#node/formats/crypto/cms/content-cipher.ts';
-import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
-import { RecipientKeyError, recipientInfo } from '#node/formats/crypto/cms/recipient-info.ts';
+import { encodeRecipientInfo, RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -47,7 +47,7 @@ function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: C
   const recipients = [
     { certificate: user.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return toBuffer(envelop(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
+  return toBuffer(createEnvelope(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
 }
 
 function flipped(bytes: Uint8Array, at: number): Buffer {
@@ -78,7 +78,7 @@ describe('altered ciphertext', () => {
     const opened = async (...attributes: Der[]) => {
       const body = sequence(
         integer(0),
-        set(recipientInfo(recipient, cipher.key)),
+        set(encodeRecipientInfo(recipient, cipher.key)),
         sequence(oid(OID.data), cipher.identifier, tlv(contextTag(0, false), encrypted)),
         ...attributes.map((attribute) => tlv(contextTag(1, true), attribute)),
         octetString(encrypting.getAuthTag()),

@@ -31,7 +31,7 @@ describe('a time stamp', () => {
     assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
     assert.equal(stamp.policy, TSA_POLICY);
     assert.equal(stamp.nonce, 0xfedcba9876543210n);
-    assert.equal(stamp.certificate.subject.relative.at(-1)?.[0]?.value, 'Clock');
+    assert.equal(stamp.certificate.subject.rdns.at(-1)?.[0]?.value, 'Clock');
     assert.equal(stamp.certificates.length, 2);
     assert.equal(readTimeStamp(stampOver(text, '1.2.3.4.5'), text)?.policy, '1.2.3.4.5');
   });

@@ -87,7 +87,7 @@ describe('a path to a trust anchor', () => {
   it('goes through intermediates', () => {
     holds(alice, [top], chain);
     const result = ours(alice, [top], chain);
-    const names = result.ok ? result.path.map((c) => c.subject.relative[0]?.[0]?.value) : [];
+    const names = result.ok ? result.path.map((c) => c.subject.rdns[0]?.[0]?.value) : [];
     assert.deepEqual(names, ['Alice', 'Issuing', 'Middle', 'Test Root']);
   });
   it('may end at an intermediate that an operator trusts', () => {

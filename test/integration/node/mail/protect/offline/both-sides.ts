@@ -19,7 +19,7 @@ import type { CutPair } from '#test/support/node/mail/protect/offline/cut-pair.t
 export type Side = 'voter' | 'standby';
 
 export const SENDER = 'alice@example.org';
-const POLICY = pdfPolicySetting.zero;
+const POLICY = pdfPolicySetting.initialState;
 
 export function bothSides(pair: CutPair) {
   const meta = () => pair.real.by('cli');
@@ -32,7 +32,8 @@ export function bothSides(pair: CutPair) {
   return {
     current,
     textOf,
-    caughtUp: async (side: Side) => pair[side].feed.reached((await pair[side].ledger.head()).position),
+    caughtUp: async (side: Side) =>
+      pair[side].feed.waitForPosition((await pair[side].ledger.head()).position),
     /** The id of the key that signs a user's message, or null. */
     async sign(side: Side, address: string, method: 'smime' | 'openpgp') {
       await this.caughtUp(side);
@@ -82,7 +83,7 @@ export function bothSides(pair: CutPair) {
       pdf: { version: number; sentAtMs: number },
       password: string,
     ) {
-      const credentials = { password, writtenAt: pdf.sentAtMs, sentWith: pdf.version };
+      const credentials = { password, messageSentAtMs: pdf.sentAtMs, offlinePasswordNumber: pdf.version };
       return (await logIn(pair[side], named(recipient), credentials, meta())).kind;
     },
     erase(address: string) {

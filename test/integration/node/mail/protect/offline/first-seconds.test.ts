@@ -6,7 +6,7 @@ import { after, afterEach, before, it } from 'node:test';
 import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { retryUntilOffline } from '#node/mail/protect/requests/await-offline.ts';
 import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
-import { boxPrivateKey, newBoxKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey, importBoxPrivateKey, newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { SENDER } from './both-sides.ts';
 
@@ -32,7 +32,7 @@ before(async () => {
   pair = await cutPair();
   const { queuePublicKey } = pair.standby.layout;
   mkdirSync(dirname(queuePublicKey), { recursive: true });
-  writeFileSync(queuePublicKey, rawPublicKey(boxPrivateKey(newBoxKey().privateKey)));
+  writeFileSync(queuePublicKey, exportRawPublicKey(importBoxPrivateKey(newBoxKey().privateKey)));
 });
 afterEach(() => pair.heal());
 after(() => pair?.stop());
@@ -41,7 +41,7 @@ it('gets a first PDF password and a first account without being put aside', asyn
   const pdf = createPdfPasswordHandler(ports());
   const mailbox = createMailboxHandler(ports());
   await pair.cut({ isFresh: true });
-  assert.equal((await pdf(firstMessage())).kind, 'waits');
+  assert.equal((await pdf(firstMessage())).kind, 'deferred');
   const responses = await Promise.all([
     retryUntilOffline(pair.standby, pdf)(firstMessage()),
     retryUntilOffline(pair.standby, mailbox)(firstMessage()),
@@ -60,5 +60,5 @@ it('is put aside at once if offline operation has ended', async () => {
     calls++;
     return createPdfPasswordHandler(ports())(firstMessage());
   })(null);
-  assert.deepEqual([response.kind, calls], ['waits', 1]);
+  assert.deepEqual([response.kind, calls], ['deferred', 1]);
 });

@@ -16,7 +16,7 @@ import { KeyReplacer } from '#node/pki/keys/process/replace-cluster-key.ts';
 import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { JOURNAL_BYTES_MAX } from '#node/storage/ledger/offline-port.ts';
-import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
@@ -124,7 +124,7 @@ describe('PDF passwords made offline', () => {
   it("become the pair's password if the other side made none", async () => {
     await pair.cut();
     const pdf = await on.pdf('standby', 'one@partner.example');
-    assert.equal(await on.signIn('standby', 'one@partner.example', pdf, pdf.text), 'in');
+    assert.equal(await on.signIn('standby', 'one@partner.example', pdf, pdf.text), 'authenticated');
     await heal();
     assert.equal((await on.pdf('voter', 'one@partner.example')).text, pdf.text);
   });
@@ -142,12 +142,12 @@ describe('PDF passwords made offline', () => {
     assert.equal((await on.pdf('standby', recipient)).text, online.text);
     assert.equal(await on.textOf('voter', recipient, offline.version), offline.text);
     assert.equal(await on.signIn('voter', recipient, offline, online.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, offline, offline.text), 'in');
+    assert.equal(await on.signIn('voter', recipient, offline, offline.text), 'authenticated');
     assert.equal(await on.signIn('voter', recipient, online, offline.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, online, online.text), 'in');
+    assert.equal(await on.signIn('voter', recipient, online, online.text), 'authenticated');
     await on.choose('voter', recipient, 'Seven green boats 42');
     assert.equal(await on.signIn('voter', recipient, offline, offline.text), 'wrong');
-    assert.equal(await on.signIn('voter', recipient, offline, 'Seven green boats 42'), 'in');
+    assert.equal(await on.signIn('voter', recipient, offline, 'Seven green boats 42'), 'authenticated');
   });
 
   it('are not used again if the password was voided meanwhile', async () => {
@@ -165,7 +165,7 @@ describe('PDF passwords made offline', () => {
     assert.equal((await on.register('standby', 'four@partner.example', 'Seven green boats 42')).kind, 'done');
     await heal();
     assert.equal((await on.pdf('voter', 'four@partner.example')).text, 'Seven green boats 42');
-    assert.equal(pair.voter.models.pdf.invitation(SENDER, 'four@partner.example').status, 'accepted');
+    assert.equal(pair.voter.models.pdf.getInvitation(SENDER, 'four@partner.example').status, 'accepted');
   });
 
   it("do not release the messages that wait for the other side's invitation", async () => {
@@ -175,7 +175,7 @@ describe('PDF passwords made offline', () => {
     await on.register('standby', 'five@partner.example', 'Seven green boats 42');
     await heal();
     assert.equal(await on.current('voter', 'five@partner.example'), null);
-    assert.equal(pair.voter.models.pdf.invitation(SENDER, 'five@partner.example').status, 'open');
+    assert.equal(pair.voter.models.pdf.getInvitation(SENDER, 'five@partner.example').status, 'open');
     assert.deepEqual([await isVotersUsed(), await isStandbysUsed()], [false, true]);
   });
 
@@ -207,7 +207,7 @@ describe('PDF passwords made offline', () => {
     assert.equal((await pair.voter.ledger.readStream(`pdf-pair/${SENDER}/${recipient}`)).length, 2);
     const pdf = await on.pdf('standby', recipient);
     await heal();
-    assert.equal(await on.signIn('voter', recipient, pdf, pdf.text), 'in');
+    assert.equal(await on.signIn('voter', recipient, pdf, pdf.text), 'authenticated');
   });
 
   it('leave no password in use if an invitation was accepted on both sides', async () => {
@@ -357,7 +357,7 @@ describe('a merge', () => {
     const nodeKey = loadNodeKey(layout.keys);
     const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens: null }, false);
     const secrets = new ClusterSecrets(new VaultKeys(vault, clusterKey));
-    const holders = [{ node, nodeKey: rawPublicKey(createPublicKey(nodeKey)) }];
+    const holders = [{ node, nodeKey: exportRawPublicKey(createPublicKey(nodeKey)) }];
     const move = { replacement: 'move-1', series: 1, holders, moveTo: 'software' } as const;
     await new KeyReplacer(vault, clusterKey, secrets).run(move);
     assert.equal(clusterKey.keys.length, 1);
@@ -375,7 +375,7 @@ describe('a gateway without a majority', () => {
       guesses.push(await on.signIn(side, 'eight@partner.example', pdf, 'a guess'));
     assert.deepEqual(guesses, ['wrong', 'wrong', 'wrong', 'wrong', 'wrong', 'locked']);
     await heal();
-    assert.equal(pair.voter.models.pdf.access(SENDER, 'eight@partner.example').failures, 5);
+    assert.equal(pair.voter.models.pdf.getAccess(SENDER, 'eight@partner.example').failures, 5);
   });
 
   it('keeps room for senders however many sign-ins fail', async () => {

@@ -118,8 +118,8 @@ async function simulate(seed: number): Promise<void> {
     assert.deepEqual(models.ownKeys.listByAddress(address), replayed.ownKeys.listByAddress(address));
   }
   for (const address of recipients) {
-    const { passwords } = replayed.pdf.pair(SENDER, address);
-    assert.deepEqual(models.pdf.pair(SENDER, address).passwords, passwords);
+    const { passwords } = replayed.pdf.getPair(SENDER, address);
+    assert.deepEqual(models.pdf.getPair(SENDER, address).passwords, passwords);
     assert.ok(passwords.filter(({ until }) => until === null).length <= 1, pdfPairStream(SENDER, address));
   }
 }

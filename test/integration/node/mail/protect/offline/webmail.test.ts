@@ -14,7 +14,7 @@ import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.t
 import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
-import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
+import { createNotificationHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { createRecallHandler } from '#node/mail/protect/webmail/sender-requests.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
@@ -30,17 +30,17 @@ import { changeAccess, loadMessageStatus } from '#node/partners/webmail-accounts
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
 import { type CutPair, cutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
 
-const queueKey = boxPrivateKey(newBoxKey().privateKey);
+const queueKey = importBoxPrivateKey(newBoxKey().privateKey);
 let pair: CutPair;
 let serial = 0;
 /** What the messenger has received. */
@@ -77,7 +77,7 @@ before(async () => {
   for (const { layout } of [pair.voter, pair.standby]) {
     mkdirSync(dirname(layout.queuePublicKey), { recursive: true });
     mkdirSync(layout.queueReady, { recursive: true });
-    writeFileSync(layout.queuePublicKey, rawPublicKey(queueKey));
+    writeFileSync(layout.queuePublicKey, exportRawPublicKey(queueKey));
   }
   const server = { host: 'dmz', port: 8446, fingerprint: 'f', secret: 's', certificate: 'c', key: 'k' };
   const add = { type: 'AddWebmailServer', name: 'dmz', server, at: nowMs() } as const;
@@ -112,7 +112,7 @@ async function send(side: Side, recipient: string, reset = false) {
 /** The mailbox that the next message goes to, or why it waits. */
 async function destination(side: Side, recipient: string, reset = false): Promise<string> {
   const response = await send(side, recipient, reset);
-  return response.kind === 'ready' ? response.record.mailbox : response.why;
+  return response.kind === 'ready' ? response.record.mailbox : response.reason;
 }
 
 async function open(side: Side, recipient: string): Promise<WebmailAccount> {
@@ -122,7 +122,7 @@ async function open(side: Side, recipient: string): Promise<WebmailAccount> {
 
 async function report(side: Side, account: WebmailAccount, note: object): Promise<void> {
   pair.real.advance(1);
-  await createNoteHandler(portsOf(side))(
+  await createNotificationHandler(portsOf(side))(
     { ...note, mailbox: account.name, atMs: pair.voter.nowMs() } as Note,
     account,
   );
@@ -430,7 +430,7 @@ describe('an existing webmail account without a majority', () => {
     await report('standby', account, result);
     await heal();
     const { recall } = await loadState(pair.voter.ledger, messageStatusDecider, messageStatusStream(item));
-    assert.equal(recall?.end, 'unread');
+    assert.equal(recall?.outcome, 'unread');
   });
 
   it('tells a sender once that her request is deferred, and later that it is unconfirmed', async (t) => {
@@ -494,7 +494,7 @@ describe('an existing webmail account without a majority', () => {
     assert.equal((await publish('standby')).filter((delivery) => 'change' in delivery).length, 2);
     await heal();
     const { expire, withdraw } = await loadMessageStatus(pair.voter, copy.item);
-    assert.deepEqual([expire?.untilMs, expire?.end, withdraw?.end], [atMs + 1000, 'read', 'read']);
+    assert.deepEqual([expire?.untilMs, expire?.outcome, withdraw?.outcome], [atMs + 1000, 'read', 'read']);
   });
 });
 

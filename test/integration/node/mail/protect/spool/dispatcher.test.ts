@@ -93,13 +93,13 @@ describe('the worker pool', () => {
     const p = pool();
     const ends = await Promise.all(
       ['a', 'ask', 'slow', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((path) =>
-        p.run({ spoolId: path, path }, 'together'),
+        p.run({ spoolId: path, path }, 'shared'),
       ),
     );
     assert.deepEqual(ends[0], { kind: 'done', report: 'did a' });
     assert.deepEqual(ends[1], { kind: 'done', report: 'answered' });
     assert.ok(ends.every((e) => e.kind === 'done'));
-    assert.equal(p.busy, 0);
+    assert.equal(p.runningJobs, 0);
   });
 
   for (const [blocking, passing, blockingBytes, passingBytes] of [
@@ -110,9 +110,9 @@ describe('the worker pool', () => {
       const p = pool(undefined, undefined, isSmallMessage);
       let ended = 0;
       for (let n = 0; n < 12; n++)
-        void p.run({ spoolId: 'x', path: 'block', sizeBytes: blockingBytes }, 'together').then(() => ended++);
+        void p.run({ spoolId: 'x', path: 'block', sizeBytes: blockingBytes }, 'shared').then(() => ended++);
       const job = { spoolId: 'a', path: 'a', sizeBytes: passingBytes };
-      for (const end of await Promise.all([1, 2, 3].map(() => p.run(job, 'together'))))
+      for (const end of await Promise.all([1, 2, 3].map(() => p.run(job, 'shared'))))
         assert.deepEqual(end, { kind: 'done', report: 'did a' });
       assert.equal(ended, 0);
       p.drain();
@@ -122,9 +122,9 @@ describe('the worker pool', () => {
   it('does not give a waiting message to a worker that is being terminated', async () => {
     const p = pool();
     mock.timers.enable({ apis: ['setTimeout'] });
-    const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'together'));
-    const waiting = p.run({ spoolId: 'a', path: 'a' }, 'together');
-    while (p.busy < hanging.length) await setImmediate();
+    const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'shared'));
+    const waiting = p.run({ spoolId: 'a', path: 'a' }, 'shared');
+    while (p.runningJobs < hanging.length) await setImmediate();
     mock.timers.tick(20_000);
     mock.timers.reset();
     assert.ok((await Promise.all(hanging)).every(({ kind }) => kind === 'crashed'));

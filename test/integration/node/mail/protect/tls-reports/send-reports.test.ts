@@ -55,8 +55,8 @@ async function reportTo(rua: string, takesPosts = true): Promise<void> {
   settings.send.tlsReports = { contact: 'tls@inside.example', organisation: 'Inside Ltd' };
   send.clock.nowMs = MIDNIGHT_MS + 5 * HOUR_MS;
   const nowMs = (): number => send.clock.nowMs;
-  const fetch: Pick<FetchPort, 'askDns' | 'post'> = {
-    askDns: async ({ name }) => {
+  const fetch: Pick<FetchPort, 'lookUpDns' | 'post'> = {
+    lookUpDns: async ({ name }) => {
       const isAsked = name === '_smtp._tls.o.example';
       const text = Buffer.from(`v=TLSRPTv1; rua=${rua}`);
       return { kind: 'ok', validated: false, records: isAsked ? [text] : [] };

@@ -4,7 +4,7 @@ import { afterEach, describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
 import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
 import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
-import { DialError, type Source } from '#node/mail/smtp-client/dial-host.ts';
+import { DialError, type SourceAddressOptions } from '#node/mail/smtp-client/dial-host.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { soon } from '#test/support/node/mail/send/running-send.ts';
@@ -39,14 +39,14 @@ interface Wanted {
   readonly avoid?: string[];
   readonly policy?: StsPolicy;
   readonly own?: OwnHost;
-  readonly source?: Source;
+  readonly source?: SourceAddressOptions;
 }
 
 async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
-  const { blockLocalAddresses = false, avoid = [], policy, own, source } = wanted;
+  const { blockLocalAddresses = false, avoid = [], policy, own: ownHost, source } = wanted;
   const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
-    { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, own },
+    { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, ownHost },
     source,
   );
   const dialled = await dial({ ...route(`x@${domain}`, false), port }, { connectTimeoutMs: 3000, avoid });

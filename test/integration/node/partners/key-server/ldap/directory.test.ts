@@ -50,7 +50,7 @@ describe('the directory', () => {
     ];
     for (const filter of filters) assert.deepEqual(await found(filter), [ALICE], filter);
     const { output } = await ldapsearch('-b', '', `(mail=${ALICE})`, 'userCertificate;binary', 'cn');
-    const known = await users.keys.ofAddress({ address: ALICE });
+    const known = await users.keys.findByAddress({ address: ALICE });
     const values = [...output.replace(/\n /g, '').matchAll(/^userCertificate;binary:: (.*)$/gm)];
     assert.deepEqual(
       values.map(([, value]) => value),

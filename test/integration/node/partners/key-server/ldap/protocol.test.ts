@@ -32,9 +32,9 @@ const ALICE: PublishedUser = {
   openPgp: null,
 };
 const keys: PublicKeysPort = {
-  ofAddress: async ({ address }) => (address === ALICE.address ? ALICE : null),
-  ofWebKeyName: async () => null,
-  ofKey: async () => null,
+  findByAddress: async ({ address }) => (address === ALICE.address ? ALICE : null),
+  findByWebKeyName: async () => null,
+  findByKeyId: async () => null,
   isPublished: async () => true,
   domainKeyDocument: async () => null,
   branding: async () => null,

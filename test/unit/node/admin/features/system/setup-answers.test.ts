@@ -14,15 +14,15 @@ const answered = (answers: object) =>
 
 describe('stored answers', () => {
   it('need the newer schema only if an earlier release would not understand them', () => {
-    assert.equal(firstRunDecider.schemaOf?.(answered({ rules: { book: 'where-possible' } })), 1);
-    assert.equal(firstRunDecider.schemaOf?.(answered({ encryption: {} })), 2);
+    assert.equal(firstRunDecider.minSchemaVersion?.(answered({ rules: { book: 'where-possible' } })), 1);
+    assert.equal(firstRunDecider.minSchemaVersion?.(answered({ encryption: {} })), 2);
   });
 
   it('have either a template or choices, whichever came last', () => {
     const template = answered({ rules: { book: 'where-possible' } });
     const choices = answered({ encryption: {} });
     const after = (...events: (typeof template)[]): Answers =>
-      events.reduce(firstRunDecider.evolve, firstRunDecider.zero).answers;
+      events.reduce(firstRunDecider.evolve, firstRunDecider.initialState).answers;
     assert.deepEqual(after(template, choices), { ...choices.answers, rules: null });
     assert.deepEqual(after(choices, template), { ...template.answers, encryption: null });
   });

@@ -22,8 +22,8 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   const fence = createDeliveryFence({
     path,
     progress: {
-      verdicts: async (ids) => ids.map(() => answer),
-      extension: async () => null,
+      getVerdicts: async (ids) => ids.map(() => answer),
+      getExtension: async () => null,
     },
     nowNs: () => process.hrtime.bigint(),
     log: pino({ level: 'silent' }),
@@ -66,8 +66,8 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   const fence = createDeliveryFence({
     path,
     progress: {
-      verdicts: async () => null,
-      extension: async () => (isAnswering ? publisher.extension() : null),
+      getVerdicts: async () => null,
+      getExtension: async () => (isAnswering ? publisher.extension() : null),
     },
     nowNs: () => nowNs,
     log: pino({ level: 'silent' }),

@@ -10,7 +10,7 @@ const spoolId = 'message';
 /** The registry's answers as a queue entry and then its report leave the queue. */
 function answersOf(registry: MessageRegistry) {
   registry.register(spoolId, 'holder');
-  registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], held: false });
+  registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], hasQuarantinedPart: false });
   registry.apply({ type: 'reported', spoolId, queueId: 'report' });
   return ['entry', 'report'].map((queueId) => registry.apply({ type: 'gone', spoolId, queueId }));
 }
@@ -23,14 +23,16 @@ describe('the registry of messages', () => {
   it('reports a recipient as bound to TLS, and as pending after the connection has failed', () => {
     const registry = new MessageRegistry(() => 0n);
     const recipient = 'bob@partner.example';
-    const recipients = [{ recipient, copies: [{ queueId: 'entry', deliverTo: recipient }], open: false }];
+    const recipients = [
+      { recipient, copies: [{ queueId: 'entry', deliverTo: recipient }], isIncomplete: false },
+    ];
     registry.register(spoolId, 'holder');
     registry.apply({
       type: 'decided',
       spoolId,
       recipients,
       queued: ['entry'],
-      held: false,
+      hasQuarantinedPart: false,
       markers: [`bound ${recipient}`],
     });
     registry.apply({
@@ -50,9 +52,9 @@ describe('the registry of messages', () => {
     const registry = new MessageRegistry(() => 0n);
     const recipient = 'bob@partner.example';
     const decide = (...copies: { queueId: string; deliverTo: string }[]) => {
-      const recipients = [{ recipient, copies, open: false }];
+      const recipients = [{ recipient, copies, isIncomplete: false }];
       const queued = copies.map(({ queueId }) => queueId);
-      registry.apply({ type: 'decided', spoolId, recipients, queued, held: false });
+      registry.apply({ type: 'decided', spoolId, recipients, queued, hasQuarantinedPart: false });
     };
     registry.register(spoolId, 'holder');
     decide(

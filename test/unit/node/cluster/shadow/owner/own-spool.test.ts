@@ -26,7 +26,7 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
     cluster: { renewSpool: async (epoch) => ({ renewed: true, epoch: epoch + 1, owner: 'a' }) },
     registry: new MessageRegistry(nowNs),
     mayHaveUnknownCopy: () => false,
-    registryComplete: () => true,
+    isRegistryComplete: () => true,
     pendingHolders: () => [],
     nowNs,
     standbyCheck: { openUntilNs: FOREVER_NS, blocks: () => false, isSettled: true },
@@ -44,7 +44,7 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
     requestPromise: async () => null,
     queryAdopted: async () => ({ ids: [], claimants: [] }),
     queryTakenOver: async () => null,
-    messagesOnDisk: async () => [MAIL],
+    listMessagesOnDisk: async () => [MAIL],
     dropMessages: async () => {},
     takeOver: async () => false,
     retainMessages: async () => {},
@@ -77,7 +77,7 @@ describe('a gateway without a lease', () => {
 
 describe("the gateway's own notifications", () => {
   it('need no lease, and alerts leave a removed gateway too', () => {
-    const { spool } = ownSpool({ registryComplete: () => false });
+    const { spool } = ownSpool({ isRegistryComplete: () => false });
     const verdicts = () => [MAIL, 'a.0.pdf-code.0.1f', 'a.0.endings.0.1f'].map((id) => spool.verdict(id));
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
     assert.deepEqual(verdicts(), ['wait', 'go', 'go']);
@@ -94,7 +94,7 @@ describe('possible duplicates', () => {
     let count = 0;
     const { spool } = ownSpool({
       registry,
-      registryComplete: () => false,
+      isRegistryComplete: () => false,
       onPossibleDuplicates: (n) => (count += n),
     });
     spool.onView(viewOf(1, 'a'));
@@ -135,7 +135,7 @@ describe('a returning gateway', () => {
   it('remembers that it was taken over again before it had returned', async () => {
     let claimed = false;
     const { spool, state } = ownSpool({
-      async messagesOnDisk() {
+      async listMessagesOnDisk() {
         if (state().returning?.renewed && !claimed) {
           claimed = true;
           spool.onView(viewOf(4, 'c'));

@@ -17,7 +17,7 @@ import {
   releasedMarker,
   waitingMarkers,
 } from '#node/cluster/shadow/protocol/progress.ts';
-import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const spoolId = newSpoolId('a', 1, Date.now());
@@ -101,8 +101,8 @@ describe('a queue entry that the next hop has rejected', () => {
   it('counts as done only when its bounce has left', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.register(spoolId, 'b');
-    const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], open: false }];
-    registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], held: true });
+    const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], isIncomplete: false }];
+    registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], hasQuarantinedPart: true });
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.f1.0` });
     registry.apply({ type: 'gone', spoolId, queueId });
     assert.equal(registry.unsentProgress(spoolId), null);
@@ -117,9 +117,9 @@ describe('an adopted message', () => {
   } as unknown as SpoolHeader;
   const addressesFor = (waiting: string[], bounced: string[] = []): string[][] =>
     Object.values(
-      remainingRecipients(header, {
+      splitRemainingRecipients(header, {
         recipients: new Set(),
-        left: new Set(),
+        sentIds: new Set(),
         waiting,
         bounced: new Set(bounced),
       }),
@@ -132,11 +132,16 @@ describe('an adopted message', () => {
   it('skips a rule only if it was released for all remaining recipients', () => {
     const done = {
       recipients: new Set<string>(),
-      left: new Set([releasedMarker('x', 'Review')]),
+      sentIds: new Set([releasedMarker('x', 'Review')]),
       bounced: new Set<string>(),
     };
-    assert.deepEqual(remainingRecipients(header, { ...done, waiting: ['x'] }).open.pastRules, ['Review']);
-    assert.equal(remainingRecipients(header, { ...done, waiting: ['x', 'z'] }).open.pastRules, undefined);
+    assert.deepEqual(splitRemainingRecipients(header, { ...done, waiting: ['x'] }).remaining.pastRules, [
+      'Review',
+    ]);
+    assert.equal(
+      splitRemainingRecipients(header, { ...done, waiting: ['x', 'z'] }).remaining.pastRules,
+      undefined,
+    );
   });
 
   it('goes on for all recipients when it waited for an address that a rule has chosen', () => {

@@ -28,7 +28,7 @@ import {
   utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { decodeOid, encodeOid } from '#node/formats/crypto/asn1/oid.ts';
-import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
+import { findOidName, OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
 const hex = (der: Der) => encodeDer(der).toString('hex');
@@ -207,8 +207,8 @@ describe('object identifiers', () => {
   });
 
   it('have names if they are known', () => {
-    assert.equal(oidName('1.2.840.113549.1.1.11'), 'sha256WithRsa');
-    assert.equal(oidName('1.2.3'), null);
+    assert.equal(findOidName('1.2.840.113549.1.1.11'), 'sha256WithRsa');
+    assert.equal(findOidName('1.2.3'), null);
   });
 
   it('are rejected if the encoding is invalid', () => {

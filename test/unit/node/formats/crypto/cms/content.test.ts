@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sizedContent, toBuffer } from '#node/formats/crypto/cms/content.ts';
+import { createSizedContent, toBuffer } from '#node/formats/crypto/cms/content.ts';
 
 for (const [pieces, walksWanted] of [
   [128, 1],
@@ -8,7 +8,7 @@ for (const [pieces, walksWanted] of [
 ] as const) {
   test(`${pieces} KiB of content in borrowed chunks is complete on every read, and is generated ${walksWanted} time(s)`, () => {
     let walks = 0;
-    const content = sizedContent(function* () {
+    const content = createSizedContent(function* () {
       walks += 1;
       const lent = Buffer.alloc(1024);
       for (let n = 0; n < pieces; n++) yield lent.fill(n);

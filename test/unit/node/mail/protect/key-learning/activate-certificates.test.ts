@@ -51,7 +51,7 @@ function gateway(layout = newLayout()) {
   const nowMs = (): number => state.nowMs;
   const record = async ({ command }: Fact) => {
     if (state.isWritable && 'sha256' in command) state.imported.push(command.sha256);
-    return state.isWritable ? 'recorded' : 'waits';
+    return state.isWritable ? 'recorded' : 'buffered';
   };
   const activation = createCertificateActivation({
     node: 'a',
@@ -63,7 +63,7 @@ function gateway(layout = newLayout()) {
     learnCapabilities: async ({ capabilities }) =>
       void state.learnt.push(...capabilities.map(({ oid }) => oid)),
     ledger: { head: async () => ({ position: 0n }) as never },
-    feed: { reached: async () => {} },
+    feed: { waitForPosition: async () => {} },
     log: { info() {}, warn() {} } as never,
   });
   return {

@@ -58,11 +58,11 @@ function gateway() {
   } as unknown as LedgerPort;
   const validate = {
     ...localValidation(nowMs),
-    issuersOf: async () => [partnerRoot.certificate.der],
-    statusOf: async () => [state.status],
+    fetchIssuerCertificates: async () => [partnerRoot.certificate.der],
+    getPathStatuses: async () => [state.status],
   };
   const validator = createCertificateValidator(models, validate, nowMs);
-  const feed = { reached: async () => {} };
+  const feed = { waitForPosition: async () => {} };
   const handle = createFirstUseHandler({
     node: 'a',
     models,

@@ -12,10 +12,10 @@ import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watch
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import {
-  boxPrivateKey,
+  exportRawPublicKey,
+  importBoxPrivateKey,
   newBoxKey,
   openWithPrivateKey,
-  rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -24,9 +24,9 @@ const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
 after(() => rmSync(layout.root, { recursive: true, force: true }));
 
 it('bounces a message, or processes it after all if that is requested later', async () => {
-  const key = boxPrivateKey(newBoxKey().privateKey);
+  const key = importBoxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
-  writeFileSync(layout.spoolPublicKey, rawPublicKey(key));
+  writeFileSync(layout.spoolPublicKey, exportRawPublicKey(key));
   const keys = { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) };
   const header = {
     v: 1,

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { chooseWorker } from '#node/mail/protect/workers/worker-placement.ts';
 
 const NOW_MS = 10_000;
-const quick = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 10 });
-const slow = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 500 });
+const quick = (small: number, large = 0) => ({ small, large, lastFastJobAtMs: NOW_MS - 10 });
+const slow = (small: number, large = 0) => ({ small, large, lastFastJobAtMs: NOW_MS - 500 });
 const placeOf = (isSmall: boolean, ...workers: (ReturnType<typeof quick> | null)[]) =>
   chooseWorker(workers, { isSmall, perWorkerMax: 8, nowMs: NOW_MS });
 

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { newAttempt, stateAfter } from '#node/mail/send/attempts/attempt.ts';
+import { newAttempt, toFinalState } from '#node/mail/send/attempts/attempt.ts';
 import { openStateJournal } from '#node/mail/send/queue/state-journal.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
@@ -18,7 +18,7 @@ describe('the queue state journal', () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
     try {
       const journal = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
-      for (let n = 0; n < 50; n++) await journal.gone(`mail-${n}`);
+      for (let n = 0; n < 50; n++) await journal.markFinished(`mail-${n}`);
       await journal.close();
       const again = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
       assert.equal(again.isFinished('mail-49'), true);
@@ -37,7 +37,7 @@ describe('the queue state journal', () => {
     const ids = Array.from({ length: 180_000 }, (_, n) => `mail-${n}`);
     for (let end = 30_000; end <= ids.length; end += 30_000) {
       await Promise.all(ids.slice(end - 30_000, end).map(journal.gone));
-      await journal.gone('last'); // Waits for a compaction that the others have started.
+      await journal.markFinished('last'); // Waits for a compaction that the others have started.
       for (const { size } of [new Set(ids.filter(journal.isFinished)), departedQueueIds(layout)])
         assert.ok(size >= Math.min(end, 49_999) && size <= 100_000, `${size} ids after ${end} messages`);
     }
@@ -69,10 +69,10 @@ describe('the queue state journal', () => {
         then: [{ header: header('announcement'), mail: '' }],
       });
       const change = { nextAtMs: 0, held: false, delayNotified: false };
-      await journal.put(stateAfter(newAttempt(waits, null, 1), change));
+      await journal.put(toFinalState(newAttempt(waits, null, 1), change));
       const others = Array.from({ length: 100_100 }, (_, n) => `mail-${n}`);
-      await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.gone(id)));
-      await journal.gone('last');
+      await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.markFinished(id)));
+      await journal.markFinished('last');
       await journal.close();
       const again = await openStateJournal(layout, createProcessLog('test'), assert.fail);
       const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => again.isFinished(id));

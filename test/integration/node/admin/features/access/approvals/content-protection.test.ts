@@ -27,7 +27,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
@@ -59,7 +59,7 @@ function twoQueues(): QueueService {
     ],
   } as unknown as OtherGateways;
   return createClusterQueue(queueOf('here'), gateways, async (_, query) =>
-    JSON.stringify(await peerRequestTable(queueHandlers(queueOf('there')))(JSON.parse(query))),
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(queueOf('there')))(JSON.parse(query))),
   ) as QueueService;
 }
 
@@ -68,7 +68,7 @@ const servicesOf = ({ parts }: RealParts) => ({
   certificates: certificatesService(parts),
   guard: createGuardService(parts),
   operators: createOperatorsService(parts),
-  people: usersService(parts),
+  users: usersService(parts),
   queue: withReleaseApproval(twoQueues(), parts),
 });
 
@@ -171,7 +171,7 @@ it('gives the approval back if the action is rejected, and raises no alert until
   await approveNewest();
   await assert.rejects(remove(), /not one of your mail domains/);
   assert.doesNotMatch(await alerts(), /used an approval from otto for “Change routes/);
-  await services.people.addDomain({ domain: 'new.example' }, stage.by('cli'));
+  await services.users.addDomain({ domain: 'new.example' }, stage.by('cli'));
   await remove();
   assert.match(await alerts(), /anna used an approval from otto for “Change routes/);
   await assert.rejects(remove(), /has to approve/);
@@ -182,7 +182,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
     timeout: () => Promise.reject(new AdminRefusal('unavailable', quotedText('failed'))),
     bug: () => Promise.reject(new Error('failed')),
     async halfway() {
-      await services.people.addDomain({ domain: 'half.example' }, stage.by('anna'));
+      await services.users.addDomain({ domain: 'half.example' }, stage.by('anna'));
       throw new AdminRefusal('conflict', quotedText('failed'));
     },
   };

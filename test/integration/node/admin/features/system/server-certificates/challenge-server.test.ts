@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { pino } from 'pino';
 import { createChallengeServer } from '#node/admin/features/system/server-certificates/challenge-server.ts';
-import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { startPublicServer } from '#node/admin/server/publications.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
@@ -30,7 +30,7 @@ async function gatewayWith(t: TestContext, written: object) {
   const challenges = createChallengeServer({
     settings,
     gateways: { queryAll: async () => [] },
-    others: { waiting: () => assert.fail('there is no other gateway') },
+    others: { adminRequest: () => assert.fail('there is no other gateway') },
   });
   const { keyAuthorization } = challenges;
   const backend = await servePublicKeys(
@@ -68,7 +68,7 @@ for (const [name, settingsFor] of Object.entries(LISTENERS)) {
     const order = await challenges.open({ challengePort: port, challengeAddress: null });
     await order.add('own-1.print');
     const request = { ask: 'acme-challenges', id: 'a', port, address: null, answers: ['other_2.print'] };
-    assert.deepEqual(await peerRequestTable([challenges.peerHandler])(request), { problem: '' });
+    assert.deepEqual(await createPeerRequestDispatcher([challenges.peerHandler])(request), { problem: '' });
     const results = () =>
       Promise.all(['own-1', 'other_2', 'own', 'own-1.print', ''].map((token) => get(port, token)));
     assert.deepEqual(await results(), ['own-1.print', 'other_2.print', 404, 404, 404]);

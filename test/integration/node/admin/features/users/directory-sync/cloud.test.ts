@@ -9,11 +9,11 @@ import {
   type DirectoriesService,
   directoriesService,
 } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import type { ExchangeRequest } from '#node/platform/fetch/port.ts';
 import {
@@ -37,14 +37,14 @@ let directories: DirectoriesService;
 
 const deps = () => ({
   ...stage.parts,
-  readings: createReadScheduler(),
+  readScheduler: createReadScheduler(),
   pause: async (ms: number) => stage.advance(ms),
   fetch: {
     searchDirectory: () => assert.fail('LDAP is not used here'),
     changeDirectory: () => assert.fail('LDAP is not used here'),
     exchange(request: ExchangeRequest) {
       assert.equal(new URL(request.url).origin, cloud.url);
-      return guardedExchange(request, allowedRanges(['127.0.0.0/8']));
+      return guardedExchange(request, parseAllowedRanges(['127.0.0.0/8']));
     },
   },
 });
@@ -96,7 +96,7 @@ const finding = async (...given: Parameters<typeof settings>): Promise<string> =
 };
 const about = (address: string) => stage.parts.models.directory.getUserFacts([address]);
 const seats = (): string[] =>
-  [...stage.parts.models.users.people()].map(({ address }) => address.split('@')[0]!).sort();
+  [...stage.parts.models.users.listEnrolledUsers()].map(({ address }) => address.split('@')[0]!).sort();
 const user = (id: string) => cloud.users.find((account) => account.id === id)!;
 const EVERYBODY = ['anna.berg', 'bert', 'carl', 'dora', 'emil'];
 const isLaterPage = (url: URL): boolean => /skiptoken|pageToken/.test(url.search);
@@ -162,11 +162,11 @@ for (const provider of ['entra', 'google'] as const)
         { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
       ];
       const read = parseRuleSet({ version: 1, rules });
-      assert.ok('book' in read);
+      assert.ok('ruleSet' in read);
       const at = stage.parts.nowMs();
       for (const command of [
-        { type: 'SaveRuleBookDraft', book: read.book, at },
-        { type: 'PublishRuleBookDraft', at },
+        { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
+        { type: 'PublishRuleSetDraft', at },
       ] as const)
         await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
       await connect(provider);
@@ -178,7 +178,7 @@ for (const provider of ['entra', 'google'] as const)
         await assert.rejects(sync(), /has halted: group (Staff|Ward 7) would gain members/);
         assert.deepEqual(about('emil@example.org').groups, ['Chess']);
       }
-      const [problem] = directoryProblems(stage.parts.models.directories.all(), 0);
+      const [problem] = findDirectoryProblems(stage.parts.models.directories.all(), 0);
       assert.deepEqual([problem?.code, problem?.why], ['directory-namesake', 'Ward 7']);
       await sync(true);
       team.members.push('bert');
@@ -236,7 +236,10 @@ for (const provider of ['entra', 'google'] as const)
       cloud.isSecretExpired = true;
       await assert.rejects(sync(), /has expired.*enter a new one/);
       assert.match(await finding(provider, { secret: '' }), /^secret-expired/);
-      assert.match(directoryProblems(stage.parts.models.directories.all(), 0)[0]?.why ?? '', /has expired/);
+      assert.match(
+        findDirectoryProblems(stage.parts.models.directories.all(), 0)[0]?.why ?? '',
+        /has expired/,
+      );
       assert.deepEqual(seats(), EVERYBODY);
     });
 
@@ -318,7 +321,7 @@ describe('Entra ID', () => {
   it('accepts a certificate, and raises alerts as it expires', async () => {
     await connect('entra', { secret: cloud.identity });
     const codesIn = (days: number) =>
-      directoryProblems(stage.parts.models.directories.all(), Date.now() + days * DAY_MS).map(
+      findDirectoryProblems(stage.parts.models.directories.all(), Date.now() + days * DAY_MS).map(
         ({ code }) => code,
       );
     assert.deepEqual([-12, 0, 22].map(codesIn), [

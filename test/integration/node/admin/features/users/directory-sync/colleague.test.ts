@@ -22,7 +22,7 @@ import type { PendingKeys } from '#node/mail/protect/key-learning/pending-keys.t
 import { createCertificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectoryEntry, DirectorySearch } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -66,13 +66,13 @@ before(async () => {
     ledger,
     keys,
     models: stage.models,
-    readings: createReadScheduler(),
+    readScheduler: createReadScheduler(),
     nowMs: Date.now,
     layout: stage.gateway.layout,
     settings: settingsSchema.parse({}),
     log: pino({ level: 'silent' }),
     feed: {
-      reached: () => stage.refresh(),
+      waitForPosition: () => stage.refresh(),
       done: new Promise(() => {}),
       stop: async () => {},
       fork: () => assert.fail(),
@@ -83,7 +83,7 @@ before(async () => {
       async searchDirectory(asked: DirectorySearch) {
         const most = asked.attributes.includes('userCertificate') ? certificateBytesMax : asked.bytesMax;
         const bytesMax = Math.min(most, asked.bytesMax);
-        const end = await searchDirectory({ ...asked, bytesMax }, allowedRanges(['127.0.0.0/8']));
+        const end = await searchDirectory({ ...asked, bytesMax }, parseAllowedRanges(['127.0.0.0/8']));
         if (end.kind === 'too-large') tooLarge += 1;
         return end;
       },
@@ -422,7 +422,7 @@ describe('mail client certificates in the directory', () => {
         validator: { buildEncryptionPath: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
         ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
-        feed: { reached: refresh },
+        feed: { waitForPosition: refresh },
       });
       learn({
         address,

@@ -14,7 +14,7 @@ import { createDirectorySyncJob } from '#node/admin/features/users/directory-syn
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
@@ -78,10 +78,10 @@ before(async () => {
       network.questions += 1;
       if (!network.isInLocalSpool) throw new Error('fetch is not there');
       if (!network.isUp) return { kind: 'timeout', detail: 'no answer' } as const;
-      return searchDirectory(wanted, allowedRanges(['127.0.0.0/8']));
+      return searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8']));
     },
   };
-  const parts = { ...stage.parts, fetch, readings: createReadScheduler(), isLeader: async () => true };
+  const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
   look = createDirectorySyncJob(parts);
   files = directoryService({ ...stage.parts, fetch, directoryCache: createDirectoryCache(parts) });

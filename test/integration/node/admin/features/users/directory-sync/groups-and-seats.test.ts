@@ -21,7 +21,7 @@ import type { FactsRequest, RecipientKeys } from '#node/mail/protect/pipeline/co
 import { receiveConfigJob } from '#node/mail/protect/receive-config/publish-config.ts';
 import type { PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
 import { findAbsence } from '#node/mail/protect/requests/recipient-facts.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
@@ -56,7 +56,7 @@ let directories: DirectoriesService;
 const fetch = {
   changeDirectory: () => assert.fail('nothing is written here'),
   exchange: () => assert.fail('only LDAP is used here'),
-  searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
+  searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
 };
 
 const entry = (dn: string, kind: string, ...lines: readonly string[]): string =>
@@ -103,7 +103,7 @@ before(async () => {
       group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
     ].join(''),
   );
-  directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
+  directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
 });
 after(async () => {
   await stage?.stop();

@@ -7,11 +7,11 @@ import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-r
 import { directorySchema } from '#domain/users/directories.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
@@ -27,7 +27,7 @@ let isUp = true;
 const JO = `uid=jo,${LDAP_BASE}`;
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
 const concerns = () =>
-  directoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
+  findDirectoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
 const rename = (from: string, to: string) =>
   slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
 
@@ -44,10 +44,10 @@ before(async () => {
     exchange: () => assert.fail('only LDAP is used here'),
     searchDirectory: async (wanted: DirectorySearch) =>
       isUp
-        ? searchDirectory(wanted, allowedRanges(['127.0.0.0/8']))
+        ? searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8']))
         : ({ kind: 'timeout', detail: 'no answer' } as const),
   };
-  const parts = { ...stage.parts, fetch, readings: createReadScheduler(), isLeader: async () => true };
+  const parts = { ...stage.parts, fetch, readScheduler: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
   look = createDirectorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
@@ -67,11 +67,11 @@ it('a rule that would match no user must be changed first, and cannot be overrid
     { name: 'rest', when: { always: true }, passes },
   ];
   const read = parseRuleSet({ version: 1, rules });
-  assert.ok('book' in read);
+  assert.ok('ruleSet' in read);
   const at = stage.parts.nowMs();
   for (const command of [
-    { type: 'SaveRuleBookDraft', book: read.book, at },
-    { type: 'PublishRuleBookDraft', at },
+    { type: 'SaveRuleSetDraft', book: read.ruleSet, at },
+    { type: 'PublishRuleSetDraft', at },
   ] as const)
     await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
   rename('Board', 'Directors');

@@ -22,13 +22,13 @@ import {
   toDirectoryServer,
 } from '#node/admin/features/users/directory/read-server.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import type {
   DirectoryChangeResult,
@@ -120,7 +120,7 @@ before(async () => {
 });
 after(() => Promise.all([samba?.stop(), stage?.stop()]));
 
-const loopback = allowedRanges(['127.0.0.0/8']);
+const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDirectory(wanted, loopback);
 const change = (wanted: DirectoryChanges): Promise<DirectoryChangeResult> =>
   changeDirectory(wanted, loopback);
@@ -306,7 +306,7 @@ describe("users' certificates in Active Directory", () => {
   it('are written at each synchronisation, and never read back as mail client certificates', async () => {
     const { models } = stage.parts;
     const fetch = { searchDirectory: search, changeDirectory: change, exchange: () => assert.fail() };
-    const directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
+    const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
     const { server, authority } = asked();
     const set = (over: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
@@ -314,7 +314,8 @@ describe("users' certificates in Active Directory", () => {
       return directories.set({ settings }, stage.by('uwe'));
     };
     const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
-    const concerns = () => directoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
+    const concerns = () =>
+      findDirectoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
     await change({ ...toDirectoryServer(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
     await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);

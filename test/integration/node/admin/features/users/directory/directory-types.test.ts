@@ -12,7 +12,7 @@ import type { DirectoryService } from '#node/admin/features/users/directory/dire
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '#test/support/gateway/slapd.ts';
@@ -23,7 +23,8 @@ let directory: DirectoryService;
 before(async () => {
   stage = await realParts();
   const fetch = {
-    searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
+    searchDirectory: (wanted: DirectorySearch) =>
+      searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
     changeDirectory: async () => assert.fail(),
   };
   const directoryCache = createDirectoryCache({ ...stage.parts, fetch });
@@ -87,8 +88,8 @@ describe('the user directory', () => {
     };
     const at = Date.now();
     for (const command of [
-      { type: 'SaveRuleBookDraft', book: ruleSet, at },
-      { type: 'PublishRuleBookDraft', at },
+      { type: 'SaveRuleSetDraft', book: ruleSet, at },
+      { type: 'PublishRuleSetDraft', at },
     ] as const)
       await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
     await assert.rejects(take(staff('Sales')), /Staff matters/);

@@ -86,8 +86,8 @@ it('exports and applies a setting through its procedures', async () => {
   };
   const section = SETTING_SECTIONS.find(({ name }) => name === 'quarantinePreview')!;
   const plan = () => section.plan(true, { api: client, problem: assert.fail } as never);
-  assert.equal(await section.current(client as never), false);
+  assert.equal(await section.fetchCurrent(client as never), false);
   for (const step of await plan()) await step.run('test');
-  assert.equal(await section.current(client as never), true);
+  assert.equal(await section.fetchCurrent(client as never), true);
   assert.deepEqual(await plan(), []);
 });

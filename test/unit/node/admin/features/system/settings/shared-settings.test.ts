@@ -29,7 +29,7 @@ after(() => rmSync(root, { recursive: true }));
 const forAll = (name: string, value: string): SharedValue => ({ scope: 'cluster', name, value });
 
 const stateOf = (values: readonly SharedValue[], isDefault = true): SharedSettings => ({
-  ...sharedSettingsDecider.zero,
+  ...sharedSettingsDecider.initialState,
   isDefault,
   values,
   revision: 1,
@@ -247,7 +247,7 @@ web: { address: 0.0.0.0, tlsCertificate: /web.pem, tlsKey: /web.key }
 portal: { address: 0.0.0.0, filesMax: 5, tlsCertificate: /portal.pem, tlsKey: /portal.key }
 `;
 
-const shareFirst = () => planShare(gateway(FIRST), stateOf([], false), { isFirst: true });
+const shareFirst = () => planShare(gateway(FIRST), stateOf([], false), { isFirstToShare: true });
 
 function differing(...gateways: readonly (readonly [string, readonly SharedValue[]])[]): string[] {
   const progress = { revision: 1, state: 'applied', problem: '' } as const;
@@ -282,7 +282,10 @@ describe('sharing the settings of a gateway', () => {
       portal,
     ];
     assert.deepEqual(behaviour(gateway(draft.after, values)), behaviour(gateway(FIRST)));
-    assert.deepEqual(planShare(gateway(draft.after, values), stateOf(values), { isFirst: false }).rows, []);
+    assert.deepEqual(
+      planShare(gateway(draft.after, values), stateOf(values), { isFirstToShare: false }).rows,
+      [],
+    );
   });
 
   it('gives a new gateway the same TLS policy, and reports the parts that it lacks', () => {
@@ -302,7 +305,7 @@ describe('sharing the settings of a gateway', () => {
     const { values } = shareFirst();
     const text = `${FIRST.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2').replace('mandatory', 'none')}protect: { workers: 8 }`;
     const plan = (target?: 'gateway') =>
-      planShare(gateway(text, values), stateOf(values), { isFirst: false, differing: target });
+      planShare(gateway(text, values), stateOf(values), { isFirstToShare: false, differing: target });
     const left = plan().rows.filter(({ action }) => action !== 'dropped');
     assert.deepEqual(
       left.map(({ name, action }) => `${name} ${action}`),
@@ -318,7 +321,7 @@ describe('sharing the settings of a gateway', () => {
   it('keeps a proxy with a password, and an address of this machine', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
-    const { rows, draft } = planShare(gateway(text), stateOf([], false), { isFirst: true });
+    const { rows, draft } = planShare(gateway(text), stateOf([], false), { isFirstToShare: true });
     assert.deepEqual([rows.map(({ because }) => because), draft.after], [['own-address', 'password'], text]);
   });
 });

@@ -5,7 +5,7 @@ import { parseCellNames } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
 import { createLdifReader, isLdif } from '#node/admin/features/users/directory/ldif-rows.ts';
-import { directoryWith } from '#node/admin/features/users/directory/plan-import.ts';
+import { copyDirectoryWithList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import { parseCsvRows, type TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
@@ -23,7 +23,7 @@ const userEntry = (uid: string, more: Values = {}, dn = `uid=${uid},o=x`) =>
 const group = (name: string, values: Values) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
 const none = new DirectoryProjection();
 const withList = (lists: DirectoryProjection, name: string, entries: readonly ListEntry[]) =>
-  directoryWith(lists, name, new Map(entries.map((entry) => [entryKey(entry.name), entry])));
+  copyDirectoryWithList(lists, name, new Map(entries.map((entry) => [entryKey(entry.name), entry])));
 const listOf = (...users: DirectoryEntry[]) =>
   withList(none, 'people', readRows(entriesToTable(users, 'people', [], none), [], none).entries);
 

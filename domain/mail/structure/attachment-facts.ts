@@ -16,7 +16,7 @@ import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { embedsFile, isCalendarPart, readCalendarLines } from './calendar-object.ts';
-import { signedCmsContent } from './cms-structure.ts';
+import { extractSignedCmsContent } from './cms-structure.ts';
 import { startsUnencrypted } from './openpgp-structure.ts';
 import { detectCmsKind } from './protection-kind.ts';
 
@@ -45,7 +45,7 @@ const DOCUMENT_EXTENSIONS = new Map([...DOCUMENT_TYPES].map(([extension, type]) 
 /** Limits for the wrappers of one message that have to be decoded in memory. Anything beyond them is opaque. */
 const UNWRAPPED_BYTES_MAX = 50_000_000;
 const UNWRAPPED_MAX = 50;
-/** Two line endings. */
+/** A body of at most two line endings counts as empty. */
 const BLANK_BYTES = 4;
 
 interface Scan {
@@ -93,7 +93,7 @@ function scanEntity(scan: Scan, entity: MimeEntity, context: PartContext): Attac
     const inner = scanAttachedMessage(scan, entity);
     return inner ? [file, ...inner.map((file) => ({ ...file, isInside: true }))] : [opaque];
   }
-  const embedded = embeddedFiles(scan.octets, entity);
+  const embedded = findEmbeddedFiles(scan.octets, entity);
   if (!isShownAsFile(entity, context)) return embedded;
   const renamed = alternativeNames(entity, file.name).map((name) => ({ name, type, isInside: true }));
   const retyped = [file, ...renamed]
@@ -172,7 +172,7 @@ function scanSmime(
 ): AttachmentFacts[] | null {
   const kind = detectCmsKind(scan.octets, entity);
   if (kind === 'encrypted') return wrapperFiles;
-  const inner = kind === 'signed' ? scanDecoded(scan, entity, signedCmsContent) : null;
+  const inner = kind === 'signed' ? scanDecoded(scan, entity, extractSignedCmsContent) : null;
   return inner && [...wrapperFiles, ...inner];
 }
 
@@ -237,7 +237,7 @@ function findHtmlParts(entity: MimeEntity): MimeEntity[] {
   return entity.contentType.value.startsWith('multipart/') ? entity.children.flatMap(findHtmlParts) : [];
 }
 
-function embeddedFiles(octets: Octets, entity: MimeEntity): AttachmentFacts[] {
+function findEmbeddedFiles(octets: Octets, entity: MimeEntity): AttachmentFacts[] {
   const type = entity.contentType.value;
   // The `begin` line names the file.
   if (
@@ -305,8 +305,9 @@ export function findFilesInText(text: Iterable<Uint8Array>): AttachmentFacts[] {
     for (const line of splitLineBatch(batch)) {
       // Armour headers stand between the first line and the data.
       if (line === '' || (isArmourStart(previousLine) && /^(?:\w+:|\s*$)/.test(line))) continue;
-      const file = fileStartedBy(previousLine, line);
-      if (file && files.push(file) === FILES_MAX) return [...files, { name: '', type: '', isOpaque: true }];
+      const file = detectEncodedFile(previousLine, line);
+      if (file) files.push(file);
+      if (files.length === FILES_MAX) return [...files, { name: '', type: '', isOpaque: true }];
       previousLine = line;
     }
   }
@@ -316,7 +317,7 @@ export function findFilesInText(text: Iterable<Uint8Array>): AttachmentFacts[] {
 const isArmourStart = (line: string): boolean => line.startsWith('-----BEGIN PGP MESSAGE-----');
 
 /** The line after the opening line distinguishes a file from prose, such as "begin 2024 with a plan". */
-function fileStartedBy(opening: string, next: string): AttachmentFacts | null {
+function detectEncodedFile(opening: string, next: string): AttachmentFacts | null {
   if (opening.startsWith('begin')) {
     const [, base64, name] = /^begin(-base64)? +[0-7]{3,4} +(\S.*)/.exec(opening) ?? [];
     const data = base64 ? /^[A-Za-z0-9+/]+={0,2}$/ : /^[!-`][ -`]*$/;

@@ -11,7 +11,7 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { listPaths, type NamedPath } from '#node/platform/config/settings-files.ts';
-import type { Users } from './acl-text.ts';
+import type { SystemUsers } from './acl-text.ts';
 import { ALL_PROCESSES, type Principal, TLS_SERVERS } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
 
@@ -46,7 +46,7 @@ function listReaders({ entry }: NamedPath): Principal[] {
   return [...(READERS[String(entry[0])] ?? []), ...(EXTRA_READERS[String(entry.at(-1))] ?? [])];
 }
 
-export function applySettingsPermissions(file: string, users: Users): void {
+export function applySettingsPermissions(file: string, users: SystemUsers): void {
   const folder = realpathSync(dirname(file));
   const stats = lstatSync(file, { throwIfNoEntry: false });
   // An administrator who has removed the write permission wants the file to be edited only by hand.
@@ -66,7 +66,7 @@ export function applySettingsPermissions(file: string, users: Users): void {
     chownSync(file, isReadOnly ? 0 : users.web.uid, users.web.gid);
     chmodSync(file, isReadOnly ? 0o444 : SETTINGS_MODE);
   }
-  for (const referenced of referencedPaths(file)) {
+  for (const referenced of listReferencedPaths(file)) {
     const readers = listReaders(referenced).map((principal) => users[principal].uid);
     const path = existsSync(referenced.path) ? realpathSync(referenced.path) : '';
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
@@ -79,7 +79,7 @@ export function applySettingsPermissions(file: string, users: Users): void {
   }
 }
 
-function referencedPaths(file: string): NamedPath[] {
+function listReferencedPaths(file: string): NamedPath[] {
   try {
     return listPaths(settingsSchema, loadSettings(file, undefined));
   } catch (error) {
