@@ -43,7 +43,7 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
     partnerKey: () => here,
     foundKeys: (keys: FoundKeys) => {
       reported.push(keys);
-      return { possible: [] };
+      return { availableMethods: [] };
     },
   };
   const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as CallMain;

@@ -73,7 +73,12 @@ describe('notices', () => {
       atHolder = mergeProgress(atHolder, progress);
       return listUnsentNotices(header, new Set(atHolder.left));
     };
-    const decided = { type: 'decided', recipients: [], queued: ['own', 'password', 'alert'], held: false };
+    const decided = {
+      type: 'decided',
+      recipients: [],
+      queued: ['own', 'password', 'alert'],
+      hasQuarantinedPart: false,
+    };
     assert.deepEqual(
       report({ ...decided, markers: [...markers, ...sealOutcome(header, outcome({ own: BOB }))] }),
       notices,

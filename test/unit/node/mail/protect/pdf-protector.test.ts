@@ -13,12 +13,12 @@ const RECIPIENT = 'bob@example.net';
 /** Whether the PDF is complete when the protector returns, so that nothing refers to its input any more. */
 async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolean> {
   const version = parseContent(toOctets(Buffer.from(`From: alice@example.org\r\n${text}\r\n`)));
-  const answer = { kind: 'ready', template: EMPTY_TEMPLATE, partnerLanguage: 'en', reply: null };
+  const response = { kind: 'ready', template: EMPTY_TEMPLATE, partnerLanguage: 'en', reply: null };
   const mail = {
     ...version,
     header: { session: { receivedAtMs: 0 } },
     facts: { author: 'alice@example.org' },
-    passwords: new Map([[RECIPIENT, { answer, password: 'secret' }]]),
+    passwords: new Map([[RECIPIENT, { response, password: 'secret' }]]),
     keyFiles: {},
   };
   let isWritten = false;

@@ -278,7 +278,7 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
       openPgpSigners: () => ({ keys: [] }),
       foundKeys({ problem }) {
         found.markUsed('Server', bob, problem);
-        return { possible: [] };
+        return { availableMethods: [] };
       },
     };
     const callMain = (async (name: string, params: object) => handlers[name]!(params)) as CallMain;
@@ -303,7 +303,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
     queryKeySource: () => found.query('Server', bob, 60_000),
     foundKeys() {
       found.markUsed('Server', bob);
-      return { possible: [] };
+      return { availableMethods: [] };
     },
   };
   const ask = (async (question: string) => answers[question]!()) as unknown as CallMain;

@@ -36,7 +36,7 @@ describe('the queue state journal', () => {
     const journal = await openStateJournal(layout, createProcessLog('test'), assert.fail);
     const ids = Array.from({ length: 180_000 }, (_, n) => `mail-${n}`);
     for (let end = 30_000; end <= ids.length; end += 30_000) {
-      await Promise.all(ids.slice(end - 30_000, end).map(journal.gone));
+      await Promise.all(ids.slice(end - 30_000, end).map(journal.markFinished));
       await journal.markFinished('last'); // Waits for a compaction that the others have started.
       for (const { size } of [new Set(ids.filter(journal.isFinished)), departedQueueIds(layout)])
         assert.ok(size >= Math.min(end, 49_999) && size <= 100_000, `${size} ids after ${end} messages`);
