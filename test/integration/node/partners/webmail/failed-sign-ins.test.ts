@@ -70,7 +70,7 @@ describe('failed sign-ins', () => {
     const sessions = startSessions({
       context: { settings, layout: dataLayout(folder), log: createProcessLog('test') },
       failedSignIns: failed,
-      shared: () => ({}),
+      getSharedSettings: () => ({}),
     } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net', item: '' };
     for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.beginSession(account), { kind: 'busy' });

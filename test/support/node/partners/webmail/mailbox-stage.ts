@@ -131,7 +131,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
   const calls: Readonly<Record<string, (params: never) => unknown>> = {
     ...sessions,
     relay: () => null,
-    shared: () => shared,
+    getSharedSettings: () => shared,
     branding: (request) => selectBranding(shared, request),
   };
   const start = { address: '127.0.0.1', port, certificate: null, behindTls: false, trustedProxies: [] };

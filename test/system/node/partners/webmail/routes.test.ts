@@ -71,7 +71,7 @@ describe('a webmail server', () => {
     // This mirrors a session process, whose timers would keep the test process alive.
     mock.timers.enable({ apis: ['setTimeout'] });
     const socket = join(folder.folder, 's');
-    const start = { socket, key: 'k', ofPdf: false, shared: { url: 'https://mail.example.org/' } };
+    const start = { socket, key: 'k', isPdfMailbox: false, shared: { url: 'https://mail.example.org/' } };
     const own = await routesOf(() =>
       serveSession(
         start as never,

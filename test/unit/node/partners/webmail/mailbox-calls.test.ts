@@ -23,7 +23,7 @@ it('a message is marked as read only once its sender is sure to be notified', as
   };
   const session = { id: 'one', mailbox: MAILBOX, network: '', methods: ['password'] };
   const calls = createMailboxCalls(
-    { store, writeNote, receiver: () => ({}) } as never,
+    { store, writeNote, createComposeCalls: () => ({}) } as never,
     session as never,
     new Map(),
     null as never,
@@ -54,8 +54,8 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   const session = { id: 'one', mailbox: MAILBOX, network: '' };
   const parts = {
     store,
-    receiver: () => ({}),
-    failedSignIns: { succeeded: () => {} },
+    createComposeCalls: () => ({}),
+    failedSignIns: { recordSuccess: () => {} },
     writeNote: (note: Note) => void notes.push(note),
   };
   const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
