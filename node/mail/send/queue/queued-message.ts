@@ -24,7 +24,7 @@ const UNCHANGED: ContentForm = { asciiHeader: false, sevenBit: false };
 export interface QueuedMessage {
   readonly header: QueueHeader;
   readonly facts: ContentFacts;
-  /** Determines `facts.eightBit` in advance, while other deliveries continue. Never rejects. */
+  /** Determines `facts.hasEightBit` in advance, while other deliveries continue. Never rejects. */
   scan(): Promise<void>;
   /** The bytes held in memory. */
   readonly memoryBytes: number;
@@ -81,7 +81,7 @@ function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan
   let scannedBytes = 0;
   let sevenBit: SevenBitForm | null | undefined;
 
-  /** A read error leaves `scannedBytes` unchanged, so `eightBit` meets it again. */
+  /** A read error leaves `scannedBytes` unchanged, so `hasEightBit` meets it again. */
   function scanNext(bytes: number): void {
     const end = Math.min(octets.sizeBytes, scannedBytes + bytes);
     if (hasEightBit(octets.chunks(scannedBytes, end))) eightBit = true;
