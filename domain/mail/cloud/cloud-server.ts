@@ -191,7 +191,7 @@ export const cloudServerDecider: Decider<
     if (state.status !== 'active') return state;
     switch (event.type) {
       case 'CloudWordSet': {
-        const versions = { current: event.word, previous: state.words[event.use]?.now ?? null };
+        const versions: CloudTokenVersions = { now: event.word, before: state.words[event.use]?.now ?? null };
         return { ...state, words: { ...state.words, [event.use]: versions } };
       }
       case 'OldCloudWordDropped': {
