@@ -245,7 +245,7 @@ export class OwnToken {
     const isCopy =
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
-    // `TellToken` publishes this gateway's token to the cluster.
+    // `PublishToken` publishes this gateway's token to the cluster.
     const command = { type: 'PublishToken', ...own, token, at } as const;
     // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
