@@ -69,7 +69,7 @@ async function twoGateways(t: TestContext) {
       { node: 'two', name: 'gw-2', response: await query('two') },
     ],
   } as unknown as OtherGateways;
-  const empty = { listQuarantined: () => [], candidates: () => [] } as unknown as LocalQueue;
+  const empty = { listQuarantined: () => [], findCandidates: () => [] } as unknown as LocalQueue;
   const queue = createClusterQueue(empty, gateways, async (_, query) =>
     JSON.stringify(await createPeerRequestDispatcher(queueHandlers(there))(JSON.parse(query))),
   );

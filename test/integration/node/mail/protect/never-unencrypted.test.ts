@@ -142,7 +142,7 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
       return { smime: signingKeys === 'there' ? own : null, openpgp: null };
     },
     timeStamp: () =>
-      stamp === 'fails' ? failing() : { token: null, why: 'refused', isLate: stamp === 'late' },
+      stamp === 'fails' ? failing() : { token: null, reason: 'refused', isLate: stamp === 'late' },
     letterhead: () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
     takeAlertQuota: () => ({ kind: 'send' }),
     tlsMethod: () => ({

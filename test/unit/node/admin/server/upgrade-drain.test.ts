@@ -43,7 +43,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   const parts = {
     layout,
     models,
-    feed: { reached },
+    feed: { waitForPosition: reached },
     settings: { node: 'b' },
     log: pino({ level: 'silent' }),
     ledger: { ...cluster.ledger, head: async () => ({}) },
@@ -93,7 +93,7 @@ it('does not overrule an operator who cancels the drain', async (t) => {
   const { drained, byOperator } = await inItsTurn(t, 'hand-over');
   await drained();
   await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
-  assert.deepEqual(await drained(), { kind: 'fault', reason: 'an operator has cancelled its drain' });
+  assert.deepEqual(await drained(), { kind: 'failed', reason: 'an operator has cancelled its drain' });
 });
 
 it('does not end a drain or a run level that an operator has set', async (t) => {

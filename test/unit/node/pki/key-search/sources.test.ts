@@ -92,13 +92,13 @@ describe('a directory', () => {
   it('gives an incomplete result with only a referral, or with too many entries', async () => {
     const directory = source({ kind: 'ldap', server: 'ldap://directory.example', base: 'o=x' });
     const entry = { dn: 'cn=a', attributes: {} };
-    for (const [entries, notAsked, isIncomplete] of [
+    for (const [entries, skippedReferrals, isIncomplete] of [
       [[], [], false],
       [[entry], ['other.example'], false],
       [[], ['other.example'], true],
       [Array(11).fill(entry), [], true],
     ]) {
-      const fetch = { searchDirectory: async () => ({ kind: 'ok', entries, notAsked }) } as never;
+      const fetch = { searchDirectory: async () => ({ kind: 'ok', entries, skippedReferrals }) } as never;
       const result = await querySource(directory, keys, { fetch, address: 'a@example.org', timeoutMs: 1000 });
       assert.equal('incompleteReason' in result, isIncomplete);
     }
