@@ -34,7 +34,7 @@ it('a key is renewed, and can be revoked', async () => {
 
   const models = new ReadModels();
   for (const event of await gateway.events()) models.apply(event);
-  const parts = { ...ports, models, feed: { reached: async () => {} } };
+  const parts = { ...ports, models, feed: { waitForPosition: async () => {} } };
   const head = async () => ({ position: 0n });
   const all = { ...parts, ledger: { ...old, head } } as unknown as ServiceDeps;
   await revokeOpenPgp(all, made.fingerprint, 'keyCompromise', { ...meta({ atMs }), roles: [] } as never);

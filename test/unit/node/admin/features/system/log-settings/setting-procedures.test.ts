@@ -18,7 +18,7 @@ function createGateway() {
     head: async () => ({ position: BigInt(events.length) }),
   };
   const services = {
-    logSettings: logSettingsService({ ledger, feed: { reached: async () => {} } } as never),
+    logSettings: logSettingsService({ ledger, feed: { waitForPosition: async () => {} } } as never),
     webmail: { setPolicy: async (request: unknown) => void handled.push(request) },
     guard: {
       isGuarded: () => true,

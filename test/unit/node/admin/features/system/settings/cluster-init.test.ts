@@ -42,7 +42,7 @@ async function initFailingAt(step: Step, keepSettings = false): Promise<[string,
     },
   };
   const sharing = createSettingsSharing(
-    { settings: loadSettings(file, undefined), ledger, cluster, feed: { reached() {} } } as never,
+    { settings: loadSettings(file, undefined), ledger, cluster, feed: { waitForPosition() {} } } as never,
     applier as never,
     { follower: { current, save() {} } } as never,
   );
