@@ -2,7 +2,7 @@
  * Writes outgoing messages to the queue, sealed to the sending process and durable when `write` resolves.
  *
  * Each copy is written to `incoming` and synced. Only when all copies of a message are there are they renamed into
- * `readyFolderSync`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
+ * `ready`, so a message that fails halfway has not started to leave and is not sent again on every retry. One fsync of
  * that folder covers all copies and all concurrent messages. A copy whose file already exists is left alone (see
  * `buildQueueId`).
  * Errors: `QueueWriteError` with `queue-full` or `unavailable` (retry later), or `queue-broken` (a failed sync, which
