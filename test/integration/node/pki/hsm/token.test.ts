@@ -85,7 +85,9 @@ describe('a token', () => {
 
   it('that releases a sealing key to anyone with the PIN is detected', async () => {
     assert.equal(
-      await token.generateSealingKey({ id: 'guarded' }).then(() => token.guard({ id: 'guarded' })),
+      await token
+        .generateSealingKey({ id: 'guarded' })
+        .then(() => token.checkKeyProtection({ id: 'guarded' })),
       null,
     );
     const session = openSession(loadModule(soft.module), { module: soft.module, token: 'gateway-1' });

@@ -54,7 +54,7 @@ function trialResult(
   const view = {
     mail,
     recipients: [{ ...recipient, impossibleBecause: {}, tls: { level: 'dane', cause: '' } }],
-    excludedOrganisations: [],
+    others: [],
     past: [],
     isPortalCopy: false,
     wordsGiven: [],

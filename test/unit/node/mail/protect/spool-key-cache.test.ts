@@ -80,7 +80,7 @@ describe('the keys of spooled messages', () => {
   });
 
   it('are correct for each of many concurrent requests', async () => {
-    const vault = { series: async () => [], find: async () => Buffer.from(pair.privateKey) };
+    const vault = { listVersions: async () => [], find: async () => Buffer.from(pair.privateKey) };
     const keys = new SealingKeys(vault as never, 'spool');
     await keys.refresh(FIRST_KEY_VERSION);
     const other = newBoxKey().publicKey;

@@ -33,7 +33,7 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
     partnerKeys: { listByAddress: () => [] },
     keyAssignments: { listAddressVariants: (address: string) => [address], listAssignedKeys: () => [] },
     partners: new PartnersProjection(),
-    uploadedKeys: { uploads: () => [] },
+    uploadedKeys: { listUploads: () => [] },
   }) as unknown as ReadModels;
 
 it('never encrypts to a revoked certificate, whoever trusts it', async () => {

@@ -22,7 +22,7 @@ const members = ['gw-1', 'gw-2'].map((node) => ({
 const gateways = {
   cluster: { status: 'formed', removed: [] },
   members,
-  member: (asked: string) => members.find(({ node }) => node === asked) ?? null,
+  findMember: (asked: string) => members.find(({ node }) => node === asked) ?? null,
 } as unknown as GatewaysProjection;
 const status = { mode: 'voter', generation: 1, writable: true, reason: '' } as unknown as LogStatus;
 const running: MemberCluster[] = [];

@@ -85,7 +85,7 @@ it('exports and applies a setting through its procedures', async () => {
     },
   };
   const section = SETTING_SECTIONS.find(({ name }) => name === 'quarantinePreview')!;
-  const plan = () => section.plan(true, { api: client, problem: assert.fail } as never);
+  const plan = () => section.plan(true, { api: client, reportProblem: assert.fail } as never);
   assert.equal(await section.fetchCurrent(client as never), false);
   for (const step of await plan()) await step.run('test');
   assert.equal(await section.fetchCurrent(client as never), true);
