@@ -56,7 +56,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     fetch: { post: (request) => guardedPost(request, parseAllowedRanges(['127.0.0.1/32'])) },
     isLeader: async () => true,
     gateways: { queryAll: async () => [] },
-    peerProxy: { waiting: async () => null },
+    peerProxy: { adminRequest: async () => null },
     ...more,
   });
 }

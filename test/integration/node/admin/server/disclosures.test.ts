@@ -43,12 +43,12 @@ describe('a disclosure', () => {
 
   /** The real procedures and the real log, with stubbed services. */
   function operator(disclose: AdminServices['disclose']) {
-    const words = async ({ name }: { name: string }) =>
+    const getSecrets = async ({ name }: { name: string }) =>
       name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
     const ports = {
       disclose,
       guard: { isGuarded: () => false },
-      cloud: { words },
+      cloud: { getSecrets },
       logExport: { begin: async () => ({ path: '/somewhere' }) },
     };
     const caller = {

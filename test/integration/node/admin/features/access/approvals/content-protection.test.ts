@@ -46,7 +46,7 @@ const retried: string[] = [];
 function twoQueues(): QueueService {
   const queueOf = (name: string) =>
     ({
-      candidates: (where: string, input: string) =>
+      findCandidates: (where: string, input: string) =>
         (where === 'held' ? [`${name}-bad`] : [`${name}-bad`, `${name}-on-hold`])
           .filter((id) => id.startsWith(input))
           .map((id) => ({ id, recipients: [] })),
