@@ -62,8 +62,8 @@ export async function encryptOpenPgpStream(
   const suite = await chooseCommonSuite(recipientKeys, date);
   const sessionKey: SessionKey = { ...suite, data: randomBytes(KEY_BYTES[suite.cipher] as number) };
   const packets = await Promise.all(
-    recipientKeys.map(({ encryptionKey }, i) =>
-      wrapSessionKey(encryptionKey, sessionKey, recipients[i]?.hidden ?? false),
+    recipientKeys.map(({ selectedKey }, i) =>
+      wrapSessionKey(selectedKey, sessionKey, recipients[i]?.hidden ?? false),
     ),
   );
   const key = createSecretKey(sessionKey.data);
@@ -93,16 +93,16 @@ interface Suite extends Omit<SessionKey, 'data'> {
 
 interface EncryptionKeyChoice {
   readonly key: Key;
-  readonly encryptionKey: Key | Subkey;
+  readonly selectedKey: Key | Subkey;
   readonly algorithm: string;
   /** The suite for a message to this recipient alone. */
   readonly suite: Suite;
 }
 
 const getEncryptionKeyChoice = cachedPerMinute(async (key, date): Promise<EncryptionKeyChoice> => {
-  const encryptionKey = await key.getEncryptionKey(undefined, date);
-  const algorithm = publicKeyName(encryptionKey.getAlgorithmInfo()).name;
-  return { key, encryptionKey, algorithm, suite: await negotiateSuite([key], date) };
+  const selectedKey = await key.getEncryptionKey(undefined, date);
+  const algorithm = publicKeyName(selectedKey.getAlgorithmInfo()).name;
+  return { key, selectedKey, algorithm, suite: await negotiateSuite([key], date) };
 });
 
 async function chooseEncryptionKey(publicKey: Uint8Array, date: Date): Promise<EncryptionKeyChoice> {
@@ -135,14 +135,14 @@ async function negotiateSuite(encryptionKeys: Key[], date: Date): Promise<Suite>
 }
 
 async function wrapSessionKey(
-  encryptionKey: Key | Subkey,
+  selectedKey: Key | Subkey,
   sessionKey: SessionKey,
   hidden: boolean,
 ): Promise<Buffer> {
   try {
-    return await buildSessionKeyPacket(encryptionKey.keyPacket, sessionKey, hidden);
+    return await buildSessionKeyPacket(selectedKey.keyPacket, sessionKey, hidden);
   } catch (error) {
-    throw unusableKeyError(encryptionKey, error);
+    throw unusableKeyError(selectedKey, error);
   }
 }
 

@@ -71,7 +71,7 @@ interface CacheEntry<T> {
  * `find` rejects if no part is usable at the given time. A result is cached only if it is the same at the start and end
  * of the minute, so no key is used after it expires.
  */
-export function cachedPerMinute<T extends { readonly encryptionKey: Key | Subkey }>(
+export function cachedPerMinute<T extends { readonly selectedKey: Key | Subkey }>(
   find: (key: Key, date: Date) => Promise<T>,
 ): (key: Key, date: Date) => Promise<T> {
   const cache = new WeakMap<Key, CacheEntry<T>>();
@@ -82,7 +82,7 @@ export function cachedPerMinute<T extends { readonly encryptionKey: Key | Subkey
     const value = find(key, date);
     const cacheIfStable = async (): Promise<void> => {
       const later = await find(key, new Date(atMs + CACHE_TTL_MS));
-      if (later.encryptionKey === (await value).encryptionKey) cache.set(key, { fromMs: atMs, value });
+      if (later.selectedKey === (await value).selectedKey) cache.set(key, { fromMs: atMs, value });
     };
     cacheIfStable().catch(() => {}); // It expires within the minute, or already has; do not cache.
     return value;

@@ -55,7 +55,7 @@ export async function signCleartext(text: string, signer: OpenPgpSigner, atMs: n
 }
 
 const findSigningPart = cachedPerMinute(async (key, date) => ({
-  encryptionKey: await key.getSigningKey(undefined, date),
+  selectedKey: await key.getSigningKey(undefined, date),
 }));
 
 /**
@@ -66,8 +66,8 @@ export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise
   const key = await parseKeyCached(signer.publicKey);
   try {
     const signAtMs = Math.max(atMs, ...key.getKeys().map((part) => part.getCreationTime().getTime()));
-    const { encryptionKey } = await findSigningPart(key, new Date(signAtMs));
-    const { keyPacket } = encryptionKey;
+    const { selectedKey } = await findSigningPart(key, new Date(signAtMs));
+    const { keyPacket } = selectedKey;
     return { signer, packet: keyPacket, hash: selectSigningHash(keyPacket), atMs: signAtMs };
   } catch (error) {
     throw new OpenPgpError('signing-key-unusable', (error as Error).message);

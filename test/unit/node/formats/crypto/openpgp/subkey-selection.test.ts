@@ -10,7 +10,7 @@ const at = (seconds: number): Date => new Date(seconds * 1000);
 
 /** A key whose subkeys expire one after another, at the given seconds. */
 function parts(...endsAt: readonly number[]) {
-  const all = endsAt.map((end) => ({ end, encryptionKey: {} as Key }));
+  const all = endsAt.map((end) => ({ end, selectedKey: {} as Key }));
   let looks = 0;
   const find = cachedPerMinute(async (_key, date) => {
     looks += 1;
