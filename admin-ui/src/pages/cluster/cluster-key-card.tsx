@@ -17,15 +17,13 @@ import { BodyText, Hint } from '#ui/components/text.tsx';
 const REFRESH_MS = 5_000;
 const MOVING_POLL_MS = 1_000;
 
-const masterKeyStore = trpc.keyHome; // The API's legacy name for it.
-
+/** `keyHome` is the API's name for the master key store (legacy name). */
 export function ClusterKeyCard() {
   const { t } = useTranslation();
-  const { data, error } = useQuery(
-    masterKeyStore.status.queryOptions(undefined, {
-      refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
-    }),
-  );
+  const { data, error } = useQuery({
+    ...trpc.keyHome.status.queryOptions(), // legacy name
+    refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
+  });
   if (!data) return <LoadFailure title={t('clusterKey.title')} error={error} />;
   const { home: store, move, gateways, missing, surplus: staleTrust } = data;
   const hasTokens = store === 'token' || gateways.some(({ token }) => token !== null);
@@ -107,7 +105,7 @@ function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<M
         button={<SecondaryButton>{t(`${topic}.action`)}</SecondaryButton>}
         {...dialogTexts(t, topic)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
-        onDone={() => invalidate(masterKeyStore)}
+        onDone={() => invalidate(trpc.keyHome)} // legacy name
       />
     </Group>
   );

@@ -18,8 +18,6 @@ import { listRows } from '../core/handlers.ts';
 import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
 import { decimal, omitUndefined, orNull, serverValidated, valueType } from '../core/values.ts';
 
-const connectionRulesApi = (api: Api) => api.door; // The API's legacy name for the connection rules.
-
 type Limit = Output<'door.state'>['limits'][number];
 
 export const formatLimit = (value: Limit['value']): string =>
@@ -74,7 +72,7 @@ export const commands: Commands = {
     summary: 'Print the connection rules as YAML',
     supportsAt: true,
     async run({ api, print }) {
-      const state = await connectionRulesApi(api).state.query();
+      const state = await api.door.state.query(); // legacy name
       print(state, state.source.trimEnd() || '# no rules: any client that can reach a listener may connect');
     },
   }),
@@ -89,12 +87,13 @@ export const commands: Commands = {
       reason: optionalReason,
     },
     async run({ api, print }, { file, force, dryRun, reason }) {
-      const result = await connectionRulesApi(api).setRules.mutate({
+      const request = {
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
         reason: dryRun ? 'dry run' : reason,
-      });
+      };
+      const result = await api.door.setRules.mutate(request); // legacy name
       const { done, problems, missed: wouldReject } = result;
       const isClean = problems.length + wouldReject.length === 0;
       print(
@@ -129,7 +128,7 @@ export const commands: Commands = {
       file: option('FILE', 'Use the rules in this file instead of the saved ones'),
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
-      const results = await connectionRulesApi(api).explain.mutate({
+      const request = {
         peer,
         listener,
         localAddress: local,
@@ -138,7 +137,8 @@ export const commands: Commands = {
         recipient: to,
         isSecure: tls,
         source: file === undefined ? undefined : readConfigText(file).text,
-      });
+      };
+      const results = await api.door.explain.mutate(request); // legacy name
       print(
         results,
         results.map(({ listener, zone, rule, steps, dns }) =>
@@ -160,7 +160,7 @@ export const commands: Commands = {
 
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
-    run: listRows((api) => connectionRulesApi(api).refused.query(), {
+    run: listRows(fetchRejections, {
       time: (r) => formatTime(r.atMs),
       client: (r) => r.peer,
       listener: (r) => r.listener,
@@ -175,7 +175,7 @@ export const commands: Commands = {
     summary: 'Show the limits for all connections, and where each is set',
     supportsAt: true,
     async run({ api, print }) {
-      const { limits } = await connectionRulesApi(api).state.query();
+      const { limits } = await api.door.state.query(); // legacy name
       print(
         limits,
         table(limits, {
@@ -227,14 +227,18 @@ export const commands: Commands = {
         dns: Object.keys(dns).length > 0 ? { ...(await fetchDnsChecks(api)), ...dns } : undefined,
       });
       if (Object.keys(limits).length === 0) throw new UsageError('at least one limit is required');
-      await connectionRulesApi(api).setLimits.mutate({ limits, reason: input.reason });
+      await api.door.setLimits.mutate({ limits, reason: input.reason }); // legacy name
       print({ done: true }, 'done; the limits take effect within a second');
     },
   }),
 };
 
+function fetchRejections(api: Api) {
+  return api.door.refused.query(); // legacy name
+}
+
 async function fetchDnsChecks(api: Api) {
-  const { limits } = await connectionRulesApi(api).state.query();
+  const { limits } = await api.door.state.query(); // legacy name
   const value = limits.find(({ name }) => name === 'dns')?.value;
   return typeof value === 'object' ? value : null;
 }
